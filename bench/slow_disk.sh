@@ -16,7 +16,7 @@ while [ $# -gt 0 ]; do
     --delay) delay=$2; shift 2 ;;
     --in-flight) in_flight=$2; shift 2 ;;
     --duration) duration=$2; shift 2 ;;
-    -h | --help) sed -n '2,8p' "${BASH_SOURCE[0]}" | sed 's/^# \{0,1\}//'; exit ;;
+    -h | --help) sed -n '2,7p' "${BASH_SOURCE[0]}" | sed 's/^# \{0,1\}//'; exit ;;
     *) fail "$1 is no option; see slow_disk.sh --help" ;;
   esac
 done

@@ -47,7 +47,6 @@ Status Replica::TryToChange(const MemberChange& change, bool accepts_risk, Time 
     proposer_.Close(out);
     return absl::UnavailableError("the leader hands over, for it is to go");
   }
-  if (!proposer_.HasRoom(chosen_index())) return absl::UnavailableError("too many slots are in flight");
   if (next.cluster_id == 0) next.cluster_id = meeting_.ClusterId();
   LOG(INFO) << "n" << self_.node << " changes the members: " << next << " before: " << configuration_;
   proposer_.ProposeConfiguration(next, now);

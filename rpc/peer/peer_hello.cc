@@ -50,11 +50,6 @@ Status CheckHello(const v1::PeerHello& hello, const PeerIdentity& own, const pax
     return Mismatch("n", hello.from(), " speaks peer protocol ", hello.protocol(), ", n", self, " speaks ",
                     kPeerProtocol, "; run the same version of decreed on both");
   }
-  // The first versions did not say.
-  if (std::max(hello.speaks(), 1U) < configuration.level.number) {
-    return Mismatch("n", hello.from(), " runs an older version than its cluster needs; install version ",
-                    configuration.level.version, " there, or a later one");
-  }
   if (hello.cluster() != own.cluster) {
     return Mismatch("n", hello.from(), " belongs to cluster \"", Printable(hello.cluster(), kNameBytesMax), "\", n",
                     self, " to \"", own.cluster,
@@ -65,12 +60,16 @@ Status CheckHello(const v1::PeerHello& hello, const PeerIdentity& own, const pax
     return Mismatch("n", hello.from(), " meant to reach n", hello.to(), " and has reached n", self,
                     "; check the members' peer addresses");
   }
+  // The first versions did not say.
+  if (std::max(hello.speaks(), 1U) < configuration.level.number) {
+    return Mismatch("n", hello.from(), " runs an older version than its cluster needs; install version ",
+                    configuration.level.version, " there, or a later one");
+  }
   if (hello.founding() != own.founding) {
-    return Mismatch(
-        "n", hello.from(), " and n", self,
-        " were formatted with different members, addresses, quorums or lease, or restored from different "
-        "backups; format the wrong one anew with the same as the others, or, if it has lost its disk, let it "
-        "join instead (`decreed join --replace`)");
+    return Mismatch("n", hello.from(), " and n", self,
+                    " were formatted with different members, addresses, quorums or lease, by different versions, "
+                    "or restored from different backups; format the wrong one anew with the same as the others, or, if "
+                    "it has lost its disk, let it join instead (`decreed join --replace`)");
   }
   const bool is_possible = hello.from() != 0 && hello.from() < configuration.NextId().value() + kUnheardOfMax;
   if (!is_possible || hello.from() == self) {

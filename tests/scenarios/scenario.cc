@@ -102,6 +102,7 @@ Status Scenario::MakeCluster(const Words& words) {
       founding.lease = Milliseconds(static_cast<int64_t>(value));
     } else if (name == "slots_in_flight") {
       options.slots_in_flight_max = value;
+      founding.level.number = paxos::kPipeliningLevel;
     } else if (name == "tail_bytes") {
       options.tail_bytes_max = value;
     } else if (name == "page_bytes") {

@@ -75,6 +75,7 @@ void SimNode::DrawVersion() {
 StatusOr<std::unique_ptr<paxos::Node>> SimNode::StartNode(Process& process) {
   paxos::Options options = world_.swarm.options;
   options.speaks = {.number = speaks_, .version = "newest"};
+  if (speaks_ < paxos::kPipeliningLevel) options.slots_in_flight_max = 1;
   return paxos::Node::Start(options, *process.log, *process.machine, *this, clock_, paxos::Life(random_.Next() | 1),
                             random_.Next());
 }

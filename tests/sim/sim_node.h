@@ -47,8 +47,8 @@ struct World {
 class SimNode final : private paxos::Transport {
  public:
   using Input = std::function<void(paxos::Node&)>;
-  // The feature level of the newest version of the program; clusters begin with the one before.
-  static constexpr uint32_t kNewest = 2;
+  // The feature level of the newest version of the program; clusters that are to be upgraded begin with the first.
+  static constexpr uint32_t kNewest = paxos::kSpokenLevel;
 
   // `joined`: the configuration that names it first, if it is none of the first members.
   SimNode(World& world, paxos::NodeId id, Random random, std::optional<paxos::Configuration> joined = {});
@@ -163,7 +163,7 @@ class SimNode final : private paxos::Transport {
   Random random_;
   Random versions_;
   Random slow_disk_;
-  uint32_t speaks_ = 1;
+  uint32_t speaks_ = world_.swarm.founding.level.number;
   NodeClock clock_;
   SimDisk disk_;
   TimedFileSystem files_;

@@ -181,6 +181,7 @@ void DrawCalmFaults(Random random, bool draws_faults, Swarm& swarm) {
 
 void DrawUpgrade(Random random, bool draws_faults, Swarm& swarm) {
   if (draws_faults && random.Chance(0.25)) swarm.faults.Add(Fault::kUpgrade);
+  if (!swarm.faults.Has(Fault::kUpgrade)) swarm.founding.level = {.number = paxos::kSpokenLevel, .version = "newest"};
   swarm.options.raise_level_after = PickMilliseconds(random, 10, 5000);
 }
 

@@ -43,6 +43,13 @@ inline Configuration Voters(uint32_t count) {
   return configuration;
 }
 
+// The same at the feature level that lets a leader have several slots in flight.
+inline Configuration PipeliningVoters(uint32_t count) {
+  Configuration configuration = Voters(count);
+  configuration.level = {.number = kPipeliningLevel, .version = "0.2.0"};
+  return configuration;
+}
+
 inline Identity Self(uint32_t node) {
   return {.node = NodeId(node), .incarnation = Incarnation(100 + node), .life = Life(node)};
 }

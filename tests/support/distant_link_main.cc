@@ -24,8 +24,11 @@
 
 #include <glog/logging.h>
 
+#include "tests/support/loopback.h"
+
 namespace {
 
+using decree::check::Loopback;
 using Clock = std::chrono::steady_clock;
 
 constexpr size_t kReadBytes = 256 << 10;
@@ -43,14 +46,6 @@ class Socket {
  private:
   const int number_;
 };
-
-sockaddr_in Loopback(uint16_t port) {
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  address.sin_port = htons(port);
-  return address;
-}
 
 void SetOption(const Socket& socket, int level, int name) {
   const int on = 1;

@@ -50,6 +50,7 @@ ReplicaCluster::ReplicaCluster(uint32_t count, paxos::Configuration founding, co
   for (uint32_t id = 1; id <= count; ++id) {
     nodes_[id].identity = paxos::Self(id);
     nodes_[id].disk = ReplicaDisk(founding);
+    nodes_[id].speaks = founding.level;
     Start(id);
   }
 }

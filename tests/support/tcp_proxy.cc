@@ -18,6 +18,8 @@
 
 #include <glog/logging.h>
 
+#include "tests/support/loopback.h"
+
 namespace decree::check {
 namespace {
 
@@ -35,14 +37,6 @@ int NewSocket() {
   const int socket_number = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
   PCHECK(socket_number >= 0);
   return socket_number;
-}
-
-sockaddr_in Loopback(uint16_t port) {
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  address.sin_port = htons(port);
-  return address;
 }
 
 void SetOption(int socket_number, int level, int name, int value) {

@@ -15,6 +15,8 @@
 #include <glog/logging.h>
 #include <gtest/gtest.h>
 
+#include "tests/support/loopback.h"
+
 namespace decree::check {
 namespace {
 
@@ -56,13 +58,6 @@ class TcpProxyTest : public testing::Test {
     port_ = ntohs(address.sin_port);
   }
 
-  static sockaddr_in Loopback(uint16_t port) {
-    sockaddr_in address{};
-    address.sin_family = AF_INET;
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    address.sin_port = htons(port);
-    return address;
-  }
   static int Connect(const TcpProxy& proxy) {
     const int number = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     const sockaddr_in address = Loopback(proxy.port());

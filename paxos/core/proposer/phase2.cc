@@ -56,8 +56,8 @@ void Phase2::NoteRecent(const std::vector<SlotEntry>& entries, Slot chosen_index
     recent_.emplace_back(item.slot, EntryBytes(*item.entry));
     recent_bytes_ += recent_.back().second;
   }
-  // A voter that answers at once knows all but what was in flight when the last Accept left.
-  const size_t slots_min = in_flight_.size() + options_.slots_in_flight_max + 1;
+  // A voter that answers at once knows all but what was in flight when the last Accept left: about as much as now.
+  const size_t slots_min = 2 * in_flight_.size() + 1;
   while (recent_bytes_ > bytes_ + options_.accept_backlog_bytes_max && recent_.size() > slots_min &&
          recent_.front().first <= chosen_index) {
     horizon_ = recent_.front().first;

@@ -98,6 +98,7 @@ void Proposer::Plan(const Configuration& configuration, Slot chosen_index, const
   recovery_.clear();
   barrier_ = kNoSlot;
   is_planned_ = true;
+  slots_in_flight_max_ = configuration.level.number >= kPipeliningLevel ? options_.slots_in_flight_max : 1;
   Slot highest = std::max(chosen_index, acceptor.last_slot());
   // What others voted for does not bind, and a faulty one might name any slot.
   highest = std::max(highest, phase1_.LastVote(configuration, chosen_index));
@@ -128,7 +129,7 @@ uint64_t Proposer::UnseenSlots(Slot chosen_index, const Acceptor& acceptor) cons
   const SlotVote* const newest = acceptor.VoteAt(chosen_index);
   const bool has_closed_them = newest != nullptr && newest->entry->proposer == ballot_;
   if (has_closed_them || IsPlanted(PlantedBug::kUnseenSlotsLeftOpen)) return 0;
-  return options_.slots_in_flight_max - 1;
+  return slots_in_flight_max_ - 1;
 }
 
 EntryPtr Proposer::ValueFor(Slot slot) const {
@@ -158,10 +159,10 @@ void Proposer::OnConfiguration(const Configuration& configuration, Slot chosen_i
 void Proposer::ProposeConfiguration(const Configuration& configuration, Time now) {
   CHECK(HasRecovered() && !closed_);
   barrier_ = next_slot_;
-  Propose(next_slot_, MakeEntry({.kind = EntryKind::kConfiguration,
-                                 .proposer = ballot_,
-                                 .log_time = LogTimeAt(now),
-                                 .payload = configuration.Encode()}));
+  waiting_change_ = MakeEntry({.kind = EntryKind::kConfiguration,
+                               .proposer = ballot_,
+                               .log_time = LogTimeAt(now),
+                               .payload = configuration.Encode()});
 }
 
 void Proposer::ProposeNoOp() {
@@ -174,6 +175,7 @@ void Proposer::Pump(const Configuration& configuration, Slot chosen_index, Time 
   // Nobody votes or learns beyond the window, so nothing is proposed there.
   const Slot last_slot = chosen_index.Plus(options_.window_slots_max);
   ProposeRecovered(last_slot);
+  if (waiting_change_ != nullptr && HasRoom(chosen_index)) Propose(barrier_, std::exchange(waiting_change_, nullptr));
   next_batch_at_ = kTimeNever;
   if (recovery_.empty() && barrier_ == kNoSlot) ProposeBatches(chosen_index, now, out);
   phase2_.Send(configuration, chosen_index, now, outbox);
@@ -207,7 +209,8 @@ void Proposer::ProposeBatches(Slot chosen_index, Time now, Output& out) {
 }
 
 Time Proposer::NextBatchAt(Slot chosen_index) const {
-  if (!HasRoom(chosen_index)) return kTimeNever;
+  // With a full batch on its way it may be the link that holds, and more would only queue before the heartbeats.
+  if (!HasRoom(chosen_index) || phase2_.bytes() >= options_.batch_bytes_max) return kTimeNever;
   return phase2_.slots() == 0 ? Time::min() : pace_.NextAt();
 }
 
@@ -258,6 +261,7 @@ void Proposer::Stop(Output& out) {
   is_planned_ = false;
   barrier_ = kNoSlot;
   recovery_.clear();
+  waiting_change_ = nullptr;
   recovery_end_ = kNoSlot;
   prepare_again_at_ = kTimeNever;
   if (!ballot_.IsNone()) phase2_.Start(ballot_);

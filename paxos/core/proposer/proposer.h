@@ -60,9 +60,8 @@ class Proposer {
   // enough promises are at hand for it, else prepares again under the same ballot.
   void OnConfiguration(const Configuration& configuration, Slot chosen_index, const Acceptor& acceptor, Time now,
                        Outbox& outbox);
-  // Whether the next slot is near enough to the chosen index for something new.
-  bool HasRoom(Slot chosen_index) const { return next_slot_ <= chosen_index.Plus(options_.slots_in_flight_max); }
-  // Proposes another configuration in the next slot. Requires HasRecovered, HasRoom, and that it takes commands.
+  // Gives the next slot to another configuration, ahead of the commands that wait, or steady writes would starve it.
+  // Requires HasRecovered, and that it takes commands.
   void ProposeConfiguration(const Configuration& configuration, Time now);
   // Proposes a slot without effect. Requires HasRecovered.
   void ProposeNoOp();
@@ -111,6 +110,8 @@ class Proposer {
   // The first Prepare, to this node's own acceptor.
   void BeginPreparing(Slot first_slot, Time now, Outbox& outbox);
   void SendPrepares(const Configuration& configuration, Outbox& outbox);
+  // Whether the next slot is near enough to the chosen index for something new.
+  bool HasRoom(Slot chosen_index) const { return next_slot_ <= chosen_index.Plus(slots_in_flight_max_); }
   void ProposeRecovered(Slot last_slot);
   void ProposeBatches(Slot chosen_index, Time now, Output& out);
   // When the next batch may have a slot; kTimeNever if it must wait for those in flight.
@@ -133,8 +134,10 @@ class Proposer {
   std::deque<SlotEntry> recovery_;  // found by phase 1, not yet in flight
   bool is_planned_ = false;         // `recovery_` holds all that governs up to the barrier
   Slot barrier_;                    // a change of configuration that is not chosen yet
+  EntryPtr waiting_change_;         // for `barrier_`, until there is room to put it in flight
   Slot next_slot_;                  // for the next new value
   Slot recovery_end_;
+  size_t slots_in_flight_max_ = 1;  // under the configuration that governs `next_slot_`
 
   Pace pace_;
   Time next_batch_at_ = kTimeNever;  // while one waits for its time

@@ -24,10 +24,12 @@ struct FeatureLevel {
   Status Validate() const;
 };
 
+// Since 0.2.0: a leader may have several slots in flight. That is safe only if whoever leads next closes them all, the
+// ones that it cannot see too (rule 2), which 0.1.0 does not.
+inline constexpr uint32_t kPipeliningLevel = 2;
+
 // What this program speaks: all levels up to this one.
-//
-//   1   since 0.1.0
-inline constexpr uint32_t kSpokenLevel = 1;
+inline constexpr uint32_t kSpokenLevel = kPipeliningLevel;
 
 // kFailedPrecondition: what to install where the cluster has come to this level, and the program is too old for it.
 Status NeedsNewerVersion(const FeatureLevel& level);

@@ -27,9 +27,9 @@ struct Options {
   // A command above this is refused; it also bounds a batch, which holds at least one command.
   size_t command_bytes_max = 2 << 20;
   size_t batch_bytes_max = 1 << 20;
-  // How far beyond the chosen index a leader proposes. The same in all nodes of a cluster: a new leader closes what
-  // former ones may have proposed, and so much of it may be out of its sight.
-  size_t slots_in_flight_max = 1;
+  // How far beyond the chosen index a leader proposes, from kPipeliningLevel on. A new leader closes as many slots, so
+  // all nodes of a cluster must agree on it: another number takes another feature level.
+  size_t slots_in_flight_max = 16;
   // Where the peers of a quorum answer sooner, a slot waits for the one before it: that makes the largest batches,
   // which is best where the disk or the CPU is what holds.
   Duration distant_from = Milliseconds(2);

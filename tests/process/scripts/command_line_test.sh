@@ -251,9 +251,9 @@ expect 0 decree alarm clear && says "no alarms"
 expect 2 decree alarm
 
 # ---- Upgrades ----
-expect 0 decree upgrade finish --dry-run && says "Nothing was changed" && says "speaks feature level 1"
-expect 0 decree upgrade finish && says "Every member speaks feature level 1"
-expect 0 decree upgrade finish --json && says '"feature_level":1'
+expect 0 decree upgrade finish --dry-run && says "Nothing was changed" && says "speaks feature level 2"
+expect 0 decree upgrade finish && says "Every member speaks feature level 2"
+expect 0 decree upgrade finish --json && says '"feature_level":2'
 expect 2 decree upgrade
 
 # ---- One command takes one slot of the log ----

@@ -19,7 +19,7 @@ using testing::SizeIs;
 // Three voters, and two nodes that belong to nobody yet.
 class MemberChangesTest : public testing::Test {
  protected:
-  MemberChangesTest() : cluster_(5, Voters(3), {.slots_in_flight_max = 4, .distant_from = {}}) {
+  MemberChangesTest() : cluster_(5, PipeliningVoters(3), {.slots_in_flight_max = 4, .distant_from = {}}) {
     leader_ = cluster_.ElectAny();
     CHECK_NE(leader_, 0u);
     Write("first");
@@ -32,7 +32,8 @@ class MemberChangesTest : public testing::Test {
   static AddLearner Newcomer(uint32_t node) {
     return {.incarnation = Self(node).incarnation,
             .peer_address = StrCat("n", node, ":1"),
-            .client_address = StrCat("n", node, ":2")};
+            .client_address = StrCat("n", node, ":2"),
+            .speaks = kSpokenLevel};
   }
   // Another of the first three than the leader.
   uint32_t Follower() const { return leader_ % 3 + 1; }

@@ -194,7 +194,7 @@ TEST(PaperRulesTest, HolesAreClosedByNoOps) {
   Options options;
   options.slots_in_flight_max = 4;
   options.distant_from = Duration::zero();
-  ReplicaCluster cluster(3, {}, options);
+  ReplicaCluster cluster(3, PipeliningVoters(3), options);
   const uint32_t leader = cluster.ElectAny();
   const uint32_t holder = leader % 3 + 1;
   // The first slot reaches nobody but its leader, the second one follower.
@@ -225,7 +225,7 @@ TEST(PaperRulesTest, LaterSlotsNeedNotWaitForEarlierOnes) {
   Options options;
   options.slots_in_flight_max = 4;
   options.distant_from = Duration::zero();
-  ReplicaCluster cluster(3, {}, options);
+  ReplicaCluster cluster(3, PipeliningVoters(3), options);
   const uint32_t leader = cluster.ElectAny();
   cluster.passes = [](const Envelope& e) { return !std::holds_alternative<Accepted>(e.message); };
   cluster.Propose(leader, "a");
@@ -233,10 +233,19 @@ TEST(PaperRulesTest, LaterSlotsNeedNotWaitForEarlierOnes) {
   EXPECT_EQ(cluster.replica(leader).proposer().slots_in_flight(), 2u);
 }
 
+TEST(PaperRulesTest, LaterSlotsWaitBehindAFullBatch) {
+  ReplicaCluster cluster(3, PipeliningVoters(3), {.batch_bytes_max = 1000, .distant_from = {}});
+  const uint32_t leader = cluster.ElectAny();
+  for (const char letter : {'a', 'b', 'c'}) cluster.Propose(leader, std::string(600, letter));
+  EXPECT_EQ(cluster.replica(leader).proposer().slots_in_flight(), 2u);
+  cluster.Pass(Seconds(1));
+  EXPECT_EQ(cluster.Applied(leader).back(), std::string(600, 'c'));
+}
+
 TEST(PaperRulesTest, LaterSlotsDoNotWaitWhereTheWayIsLong) {
   Options options;
   options.slots_in_flight_max = 4;
-  ReplicaCluster cluster(3, {}, options);
+  ReplicaCluster cluster(3, PipeliningVoters(3), options);
   const uint32_t leader = cluster.ElectAny();
   const auto slots_of_two_commands = [&] {
     cluster.Propose(leader, "a");

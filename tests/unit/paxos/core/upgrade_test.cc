@@ -18,7 +18,7 @@ const FeatureLevel kNew{.number = 2, .version = "0.9.0"};
 class UpgradeTest : public testing::Test {
  protected:
   void Begin(Duration raise_after) {
-    cluster_.emplace(3, Voters(3), Options{.raise_level_after = raise_after});
+    cluster_.emplace(3, Voters(3), Options{.distant_from = {}, .raise_level_after = raise_after});
     ASSERT_NE(cluster_->ElectAny(), 0u);
   }
   void Install(uint32_t node, const FeatureLevel& level) {
@@ -52,6 +52,33 @@ TEST_F(UpgradeTest, WhatIsNewIsUsedOnceEveryMemberSpeaksIt) {
   cluster_->Pass(Seconds(1));
   for (const uint32_t node : {1, 2, 3}) EXPECT_EQ(LevelAt(node), 2u) << node;
   EXPECT_TRUE(Finish().ok()) << "it can be asked for again";
+}
+
+// A leader of the old version would not close the further slots.
+TEST_F(UpgradeTest, OneSlotIsInFlightUntilItIsFinished) {
+  Begin(Duration::zero());
+  for (const uint32_t node : {1, 2, 3}) Install(node, kNew);
+  const auto slots_of_two_commands = [&] {
+    const uint32_t leader = cluster_->ElectAny();
+    cluster_->Propose(leader, "a");
+    cluster_->Propose(leader, "b");
+    return cluster_->replica(leader).proposer().slots_in_flight();
+  };
+  EXPECT_EQ(slots_of_two_commands(), 1u);
+  ASSERT_TRUE(Finish().ok());
+  EXPECT_EQ(slots_of_two_commands(), 2u);
+}
+
+TEST_F(UpgradeTest, ItGoesAheadOfCommandsThatWaitForASlot) {
+  Begin(Duration::zero());
+  for (const uint32_t node : {1, 2, 3}) Install(node, kNew);
+  const uint32_t leader = cluster_->ElectAny();
+  cluster_->Propose(leader, "in flight");
+  cluster_->Propose(leader, "waiting");
+  EXPECT_TRUE(absl::IsUnavailable(cluster_->ChangeMembers(leader, RaiseLevel{kNew}, false)));
+  EXPECT_EQ(cluster_->replica(leader).proposer().slots_in_flight(), 1u);
+  cluster_->Pass(Seconds(1));
+  EXPECT_THAT(cluster_->Applied(leader), testing::ElementsAre("in flight", "configuration", "waiting"));
 }
 
 TEST_F(UpgradeTest, AnOldLeaderRaisesNothingForNewOthers) {
