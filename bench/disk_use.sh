@@ -12,16 +12,8 @@ set -euo pipefail
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 bin=${DECREE_BIN:-$top/build/bin}
 minutes=4 keys=100000 value_size=1KiB
-fail() { echo "disk_use.sh: $*" >&2; exit 1; }
-while [ $# -gt 0 ]; do
-  case $1 in
-    --minutes) minutes=$2; shift 2 ;;
-    --keys) keys=$2; shift 2 ;;
-    --value-size) value_size=$2; shift 2 ;;
-    -h | --help) sed -n '2,10p' "${BASH_SOURCE[0]}" | sed 's/^# \{0,1\}//'; exit ;;
-    *) fail "$1 is no option; see disk_use.sh --help" ;;
-  esac
-done
+source "$top/bench/options.sh"
+read_options "minutes=number keys=number value-size=size" "$@"
 
 data=$(mktemp -d)
 cluster() { "$top/deploy/cluster.sh" --data "$data" "$@"; }

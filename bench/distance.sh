@@ -10,18 +10,8 @@ set -euo pipefail
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 bin=${DECREE_BIN:-$top/build/bin}
 round_trip=10 duration=10 clients="1 64 256 1024" systems="decree etcd" base_port=17001
-fail() { echo "distance.sh: $*" >&2; exit 1; }
-while [ $# -gt 0 ]; do
-  case $1 in
-    --round-trip) round_trip=$2; shift 2 ;;
-    --duration) duration=$2; shift 2 ;;
-    --clients) clients=$2; shift 2 ;;
-    --base-port) base_port=$2; shift 2 ;;
-    --systems) systems=$2; shift 2 ;;
-    -h | --help) sed -n '2,7p' "${BASH_SOURCE[0]}" | sed 's/^# \{0,1\}//'; exit ;;
-    *) fail "$1 is no option; see distance.sh --help" ;;
-  esac
-done
+source "$top/bench/options.sh"
+read_options "round-trip=number duration=number clients=numbers systems=systems base-port=number" "$@"
 [ -e "$bin/distant_link" ] || fail "$bin/distant_link is missing; ./tests/run.sh builds it"
 
 # Node N serves clients at port clients_at+N. The others reach it at links_at+N, which leads to peers_at+N.
@@ -78,7 +68,6 @@ for system in $systems; do
   case $system in
     decree) link "$peers_at" ;;
     etcd) link 23890 ;;
-    *) fail "$system is none of decree and etcd" ;;
   esac
   "${system}_up"
   for count in $clients; do measure "$system" "$count"; done

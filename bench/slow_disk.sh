@@ -10,16 +10,8 @@ set -euo pipefail
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 bin=${DECREE_BIN:-$top/build/bin}
 delay=5 in_flight=64 duration=10
-fail() { echo "slow_disk.sh: $*" >&2; exit 1; }
-while [ $# -gt 0 ]; do
-  case $1 in
-    --delay) delay=$2; shift 2 ;;
-    --in-flight) in_flight=$2; shift 2 ;;
-    --duration) duration=$2; shift 2 ;;
-    -h | --help) sed -n '2,7p' "${BASH_SOURCE[0]}" | sed 's/^# \{0,1\}//'; exit ;;
-    *) fail "$1 is no option; see slow_disk.sh --help" ;;
-  esac
-done
+source "$top/bench/options.sh"
+read_options "delay=number in-flight=number duration=number" "$@"
 command -v strace >/dev/null || fail "strace is missing: apt-get install strace"
 [ -e "$bin/libslow_sync.so" ] || fail "$bin/libslow_sync.so is missing; ./tests/run.sh builds it"
 

@@ -13,16 +13,8 @@ set -euo pipefail
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 bin=${DECREE_BIN:-$top/build/bin}
 keys=2000000 value_size=1KiB other_disk=
-fail() { echo "snapshot.sh: $*" >&2; exit 1; }
-while [ $# -gt 0 ]; do
-  case $1 in
-    --keys) keys=$2; shift 2 ;;
-    --value-size) value_size=$2; shift 2 ;;
-    --other-disk) other_disk=$2; shift 2 ;;
-    -h | --help) sed -n '2,10p' "${BASH_SOURCE[0]}" | sed 's/^# \{0,1\}//'; exit ;;
-    *) fail "$1 is no option; see snapshot.sh --help" ;;
-  esac
-done
+source "$top/bench/options.sh"
+read_options "keys=number value-size=size other-disk=directory" "$@"
 
 data=$(mktemp -d)
 cat >"$data/cluster.toml" <<END

@@ -9,6 +9,11 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 source "$top/tests/process/scripts/expect.sh"
 
+expect 2 "$top/bench/distance.sh" --round-trip 10ms && says "needs a whole number"
+expect 2 "$top/bench/distance.sh" --clients && says "needs whole numbers"
+expect 2 "$top/bench/distance.sh" --far && says "is no option"
+expect 0 "$top/bench/distance.sh" --help && says "By default" && never_says pipefail
+
 # So far that the speed of this machine does not count.
 expect 0 "$top/bench/distance.sh" --systems decree --round-trip 80 --clients "1 64" --duration 2 \
   --base-port "$(free_ports 9)"
