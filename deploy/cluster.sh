@@ -23,6 +23,7 @@
 #                    follows a line [decreed] are options of every node, in force from its next start on
 #
 # Without --base-port node N serves clients on port 7000+N and peers on 7100+N. It touches only processes that it started.
+# The programs are those in build/bin, or in the directory that DECREE_BIN names.
 set -euo pipefail
 
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
@@ -38,7 +39,7 @@ words=()
 fail() { echo "cluster.sh: $*" >&2; exit 1; }
 # This script for this cluster, to be typed.
 self() { printf 'cluster.sh --data %q' "$data"; }
-usage() { sed -n '2,25p' "${BASH_SOURCE[0]}" | sed 's/^# \{0,1\}//'; exit "$1"; }
+usage() { sed -n '2,26p' "${BASH_SOURCE[0]}" | sed 's/^# \{0,1\}//'; exit "$1"; }
 
 while [ $# -gt 0 ]; do
   case $1 in
@@ -281,7 +282,9 @@ roll_node() {
 }
 roll() {
   local n last
-  for n in "${ids[@]}"; do need_pid "$n" >/dev/null; done
+  for n in "${ids[@]}"; do
+    pid_of "$n" >/dev/null || fail "node $n is not running; first \`$(self) start $n\`, or \`remove $n\` if it has left"
+  done
   for n in "${ids[@]}"; do wait_until_caught_up "$n" 0; done
   last=$(leader)
   for n in "${ids[@]}"; do [ "$n" = "$last" ] || roll_node "$n"; done

@@ -15,6 +15,8 @@ namespace {
 
 // A node that was removed may go on for so long for the clients that it has.
 constexpr Duration kFarewell = std::chrono::minutes(1);
+// Members tell their version once a second. One that has fallen silent may have died of it, and have to go back.
+constexpr Duration kVersionKnownFor = Seconds(5);
 
 }  // namespace
 
@@ -62,7 +64,7 @@ Status Replica::CheckSpoken(uint32_t level) const {
   for (const Member& member : configuration_.members) {
     if (member.id == self_.node) continue;
     const auto found = held_.find(member.id);
-    if (found == held_.end()) {
+    if (found == held_.end() || last_input_ - found->second.heard > kVersionKnownFor) {
       return absl::FailedPreconditionError(
           StrCat("n", member.id.value(), " is not there, and nobody knows which version it runs. Start or remove it"));
     }

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 #include <iostream>
-#include <set>
+#include <map>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -80,14 +80,14 @@ void PrintSlowWork(const std::vector<NodeAnswer>& answers) {
 
 // Who leads, and the versions of the nodes.
 void PrintSummary(const std::vector<NodeAnswer>& answers) {
-  std::set<std::string> versions;
+  std::map<std::string, std::vector<std::string>> versions;
   uint32_t leader = 0;
   bool has_answered = false;
   bool can_finish_upgrade = true;
   for (const NodeAnswer& answer : answers) {
     if (!answer.status.ok()) continue;
     const v1::NodeStatusResponse& status = *answer.status;
-    versions.insert(status.version());
+    versions[status.version()].push_back(NodeName(status));
     leader = std::max(leader, status.leader());
     can_finish_upgrade &= status.speaks() > status.level().number();
     if (status.role() != "leader") continue;
@@ -97,8 +97,14 @@ void PrintSummary(const std::vector<NodeAnswer>& answers) {
   }
   if (leader != 0 && !has_answered) std::cout << 'n' << leader << " leads, and is none of these endpoints\n";
   if (versions.empty()) return;
-  std::cout << "version " << absl::StrJoin(versions, " and ");
-  if (can_finish_upgrade) std::cout << "; what is new in it can be used after `decree upgrade finish`";
+  for (const auto& [version, nodes] : versions) {
+    std::cout << (version == versions.begin()->first ? "version " : " and ") << version;
+    if (versions.size() > 1) std::cout << " (" << absl::StrJoin(nodes, ", ") << ')';
+  }
+  if (can_finish_upgrade) {
+    std::cout << "; what is new in it is used after `decree upgrade finish`, or when all have run it for "
+                 "`finish-upgrade-after`, by default a day; then there is no way back";
+  }
   std::cout << '\n';
 }
 

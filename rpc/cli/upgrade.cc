@@ -17,8 +17,11 @@ int FinishUpgrade(Client& client, const Output& output, const v1::ChangeMembersR
   }
   if (request.dry_run()) std::cout << "Nothing was changed. It is possible now:\n";
   std::cout << "Every member speaks feature level " << level.number();
-  if (!level.version().empty()) std::cout << ", and has to run version " << level.version() << " or a later one";
-  std::cout << ".\n";
+  if (level.version().empty()) {
+    std::cout << ": there is no upgrade to finish. First install a newer version on every node.\n";
+  } else {
+    std::cout << ", and has to run version " << level.version() << " or a later one.\n";
+  }
   return kDone;
 }
 

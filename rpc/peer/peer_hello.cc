@@ -60,11 +60,6 @@ Status CheckHello(const v1::PeerHello& hello, const PeerIdentity& own, const pax
     return Mismatch("n", hello.from(), " meant to reach n", hello.to(), " and has reached n", self,
                     "; check the members' peer addresses");
   }
-  // The first versions did not say.
-  if (std::max(hello.speaks(), 1U) < configuration.level.number) {
-    return Mismatch("n", hello.from(), " runs an older version than its cluster needs; install version ",
-                    configuration.level.version, " there, or a later one");
-  }
   if (hello.founding() != own.founding) {
     return Mismatch("n", hello.from(), " and n", self,
                     " were formatted with different members, addresses, quorums or lease, by different versions, "
@@ -92,6 +87,13 @@ Status CheckHello(const v1::PeerHello& hello, const PeerIdentity& own, const pax
                     "formatted anew has forgotten what it promised, and may not come back under its old "
                     "id: stop the wrong one, and let it join as a new one, with `decreed join --replace n",
                     hello.from(), "`");
+  }
+  // Last, for it ends the caller, and another version helps only where all else is right. The first versions did not
+  // say.
+  if (std::max(hello.speaks(), 1U) < configuration.level.number) {
+    return absl::PermissionDeniedError(StrCat("n", hello.from(),
+                                              " runs an older version than its cluster needs; install version ",
+                                              configuration.level.version, " there, or a later one"));
   }
   return OkStatus();
 }

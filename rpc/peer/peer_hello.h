@@ -34,7 +34,8 @@ v1::PeerHello MakeHello(const PeerIdentity& own, paxos::NodeId to, v1::StreamKin
 
 // Whether the greeting comes from another node of this cluster. It may be one that the configuration does not name: a
 // node that has joined, or one that has left, of which either this one or that one has not heard yet.
-// kFailedPrecondition says what does not match, for the operators of both nodes.
+// kFailedPrecondition says what does not match, for the operators of both nodes; kPermissionDenied, that the caller
+// is too old for its cluster, and has to end.
 Status CheckHello(const v1::PeerHello& hello, const PeerIdentity& own, const paxos::Configuration& configuration);
 
 }  // namespace decree::rpc

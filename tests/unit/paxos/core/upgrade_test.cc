@@ -99,6 +99,16 @@ TEST_F(UpgradeTest, NobodyKnowsWhatAMissingMemberSpeaks) {
   EXPECT_THAT(Finish().ToString(), HasSubstr("n3 is not there"));
 }
 
+TEST_F(UpgradeTest, TheWayBackStaysOpenForAMemberThatDiedOfTheNewVersion) {
+  Begin(Seconds(60));
+  for (const uint32_t node : {1, 2, 3}) Install(node, kNew);
+  const uint32_t leader = cluster_->ElectAny();
+  cluster_->Crash(leader % 3 + 1);
+  cluster_->Pass(Seconds(100));
+  EXPECT_EQ(LevelAt(leader), 1u);
+  EXPECT_THAT(Finish().ToString(), HasSubstr("is not there"));
+}
+
 TEST_F(UpgradeTest, ItEndsByItself) {
   Begin(Seconds(60));
   for (const uint32_t node : {1, 2}) Install(node, kNew);

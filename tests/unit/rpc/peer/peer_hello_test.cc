@@ -51,6 +51,10 @@ TEST_F(PeerHelloTest, AVersionThatTheClusterHasOutgrownIsToldWhatToInstall) {
   members.level = {.number = 2, .version = "0.9.0"};
   hello.clear_speaks();
   EXPECT_THAT(CheckHello(hello, Identity(1), members).ToString(), HasSubstr("install version 0.9.0 there"));
+  EXPECT_TRUE(absl::IsPermissionDenied(CheckHello(hello, Identity(1), members))) << "which ends it";
+  v1::PeerHello stranger = hello;
+  stranger.set_founding(hello.founding() + 1);
+  EXPECT_TRUE(absl::IsFailedPrecondition(CheckHello(stranger, Identity(1), members))) << "nobody ends a stranger";
   hello.set_speaks(2);
   EXPECT_EQ(CheckHello(hello, Identity(1), members).ToString(), "OK");
 }
