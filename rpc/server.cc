@@ -352,6 +352,11 @@ std::vector<std::string> Server::Problems() const {
         disk_.Problems(), promotion_->Problems(), MoveProblems()}) {
     problems.insert(problems.end(), others.begin(), others.end());
   }
+  if (node_->IsLogHanging()) {
+    problems.push_back(StrCat("its disk at ", options_.data,
+                              " does not answer, so it does not vote and serves stale reads only; see to the disk, or "
+                              "replace the node"));
+  }
   return problems;
 }
 

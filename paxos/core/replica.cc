@@ -106,6 +106,7 @@ void Replica::OnTick(Time now, Output& out) {
 void Replica::OnDurable(Ticket ticket, Time now, Output& out) {
   BeginInput(now, out);
   outbox_.OnDurable(ticket);
+  last_durable_at_ = now;
   copies_.OnDurable(acceptor_.DurablePromise(outbox_), log_group_);
   EndInput(now, out);
 }
@@ -555,7 +556,9 @@ void Replica::OnAccept(const Envelope& envelope, const Accept& accept, Time now,
 
 void Replica::OnAccepted(const Envelope& envelope, const Accepted& accepted) {
   if (!leadership_) return;
-  for (const SlotEntry& chosen : proposer_.OnAccepted(envelope.from, accepted, configuration_, last_input_)) {
+  const Duration round_trip = leadership_->round_trips().To(envelope.from);
+  for (const SlotEntry& chosen :
+       proposer_.OnAccepted(envelope.from, round_trip, accepted, configuration_, last_input_)) {
     learner_.OnCounted(chosen.slot, chosen.entry, accepted.ballot, outbox_);
   }
 }

@@ -349,6 +349,7 @@ class Replica {
 
   Slot noticed_;  // chosen entries up to here have had their effect on this object
   Slot applied_;
+  Time last_durable_at_ = Time::min();
   Time unapplied_since_ = kTimeNever;     // if something that was handed out is not applied
   LogTime log_time_;                      // the highest of all chosen entries
   std::optional<ValueConflict> refused_;  // under the newest ballot, at its lowest slot

@@ -152,7 +152,6 @@ void Replica::OnHeartbeatAck(const Envelope& envelope, const HeartbeatAck& ack, 
     VLOG_IF(1, until > now) << "n" << self_.node << " holds a lease: ballot=" << ack.ballot
                             << " ms=" << ToMilliseconds(until - now);
   }
-  proposer_.SetRoundTrip(leadership_->round_trips().OfQuorum(configuration_));
   proposer_.OnVoterKnows(envelope.from, ack.chosen_index);
 }
 
@@ -232,7 +231,9 @@ bool Replica::IsLeaderSilent(Time now) const {
 }
 
 bool Replica::IsDiskStuck(Time now) const {
-  const Time oldest = std::min(outbox_.OldestPending().value_or(kTimeNever), unapplied_since_);
+  // The wait behind the group before does not count, or a disk would be given half the timeout for a sync.
+  const Time writing_since = std::max(outbox_.OldestPending().value_or(kTimeNever), last_durable_at_);
+  const Time oldest = std::min(writing_since, unapplied_since_);
   return oldest != kTimeNever && now - oldest > options_.election_timeout_min;
 }
 

@@ -20,6 +20,7 @@ void LogWorker::Do(const char* what, std::function<void(SegmentLog&)> work, std:
   RARE_CASE("the log was written beside the node");
   bytes_ = log_.SizeBytes();
   is_out_ = true;
+  out_since_ = now;
   const auto times = std::make_shared<std::pair<Time, Time>>();
   work_ = {.run =
                [&log = log_, &clock = clock_, work = std::move(work), times] {

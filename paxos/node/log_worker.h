@@ -35,6 +35,8 @@ class LogWorker {
   // Null while another thread has it.
   SegmentLog* log() const { return is_out_ ? nullptr : &log_; }
   bool is_out() const { return is_out_; }
+  // Whether another thread has had it for longer than this.
+  bool IsOutFor(Duration duration) const { return is_out_ && clock_.Now() - out_since_ > duration; }
   // What it takes on disk, or took before another thread had it.
   uint64_t bytes() const { return is_out_ ? bytes_ : log_.SizeBytes(); }
 
@@ -55,6 +57,7 @@ class LogWorker {
   Time slow_until_ = Time::min();
   bool is_needed_here_ = false;
   bool is_out_ = false;
+  Time out_since_;
   uint64_t bytes_ = 0;  // before it went out
   std::optional<BackgroundWork> work_;
 };

@@ -111,6 +111,9 @@ class Node {
   SegmentLog* log() const { return log_.log(); }
   // What the log takes on disk, by and large.
   uint64_t log_bytes() const { return log_.bytes(); }
+  // The disk has not come back from a write or read of the log for far longer than a working one takes. Until it does,
+  // this node applies nothing new.
+  bool IsLogHanging() const { return log_.IsOutFor(2 * options_.election_timeout_max); }
 
   // Does everything that has become possible. Afterwards nothing is left to do before the next
   // input or `NextDeadline`.

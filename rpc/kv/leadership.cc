@@ -77,6 +77,10 @@ Failure Leadership::DiskFull(paxos::Room needed) const {
   return failure;
 }
 
+Failure Leadership::DiskHangs() const {
+  return AskAnother(StrCat("the disk of ", Name(), " does not answer; ask another node", kNotServed));
+}
+
 Failure Leadership::Closing() const {
   return AskAnother(
       StrCat(Name(), " is shutting down; what it has not answered was not carried out. Ask another node"));

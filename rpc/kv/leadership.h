@@ -43,6 +43,7 @@ class Leadership {
   // An alarm stops all writes.
   Failure Alarm() const;
   Failure DiskFull(paxos::Room needed) const;
+  Failure DiskHangs() const;
   Failure Closing() const;
 
  private:

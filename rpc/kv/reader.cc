@@ -24,6 +24,7 @@ class Reader::Read : public std::enable_shared_from_this<Read> {
     if (has_ended_) return;
     const Leadership& leadership = reader_.leadership_;
     if (reader_.is_closing_) return End(leadership.Closing());
+    if (reader_.node_.IsLogHanging()) return End(leadership.DiskHangs());
     if (leadership.LiveLeader() == paxos::kNoNode) return WaitForLeader();
     if (!may_ask_ && leadership.Leader() != leadership.self()) return End(leadership.NotLeading(""));
     reader_.node_.Read([self = shared_from_this()](paxos::ReadEnd end) { self->OnReadEnd(end); });

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <thread>
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "tests/process/support/process_cluster.h"
@@ -81,7 +82,7 @@ TEST(SlowDiskTest, ALeaderWhoseSyncHangsIsFollowedNoMore) {
   EXPECT_TRUE(cluster.AwaitAgreement());
 }
 
-TEST(SlowDiskTest, ANodeEndsWhenItIsToldToThoughItsSyncHangs) {
+TEST(SlowDiskTest, ANodeWhoseSyncHangsSaysSoAndEndsWhenItIsToldTo) {
   ProcessCluster cluster(3, WithSlowDisks());
   const uint32_t leader = cluster.AwaitLeader();
   cluster.DelaySyncs(leader, Milliseconds(20));
@@ -89,6 +90,8 @@ TEST(SlowDiskTest, ANodeEndsWhenItIsToldToThoughItsSyncHangs) {
   ASSERT_TRUE(writer.Await(20));
   cluster.DelaySyncs(leader, Seconds(60));
   cluster.AwaitLeader(leader);
+  EXPECT_TRUE(WaitFor([&] { return cluster.StatusOf(leader).DebugString().find("its disk at") != std::string::npos; }));
+  EXPECT_THAT(cluster.NewClientOf(leader)->Get("written").status().ToString(), testing::HasSubstr("the disk of n"));
   cluster.Signal(leader, SIGTERM);
   EXPECT_EQ(cluster.Wait(leader), 0) << cluster.Log(leader);
   cluster.DelaySyncs(leader, Duration::zero());

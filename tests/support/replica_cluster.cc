@@ -224,6 +224,15 @@ void ReplicaCluster::Sync(uint32_t id) {
   With(id, [&](Replica& replica, Output& out) { replica.OnDurable(last, now_, out); });
 }
 
+void ReplicaCluster::SyncOldest(uint32_t id) {
+  Node& node = At(id);
+  CHECK(!node.waiting.empty());
+  const paxos::Ticket ticket = node.waiting.front().ticket;
+  node.disk.Persist(node.waiting.front());
+  node.waiting.erase(node.waiting.begin());
+  With(id, [&](Replica& replica, Output& out) { replica.OnDurable(ticket, now_, out); });
+}
+
 void ReplicaCluster::ReleaseRecords(uint32_t id) {
   At(id).holds_records = false;
   if (IsAlive(id)) Sync(id);

@@ -96,6 +96,8 @@ class ReplicaCluster {
   // From now on this node's records are durable only when `Sync` says so, until they are released or it crashes.
   void HoldRecords(uint32_t node) { At(node).holds_records = true; }
   void Sync(uint32_t node);
+  // Only the batch that has waited longest.
+  void SyncOldest(uint32_t node);
   void ReleaseRecords(uint32_t node);
 
   // From now on this node's state machine applies nothing, until it may again.

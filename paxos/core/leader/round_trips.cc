@@ -1,7 +1,6 @@
 #include "paxos/core/leader/round_trips.h"
 
 #include <algorithm>
-#include <vector>
 
 namespace decree::paxos {
 namespace {
@@ -20,14 +19,9 @@ void RoundTrips::OnAnswer(NodeId from, Duration round_trip, Time now) {
   shortest.current = std::min(shortest.current, round_trip);
 }
 
-Duration RoundTrips::OfQuorum(const Configuration& configuration) const {
-  std::vector<Duration> known;
-  for (const auto& [node, shortest] : shortest_) {
-    if (configuration.IsVoter(node)) known.push_back(std::min(shortest.current, shortest.before));
-  }
-  if (known.size() < configuration.q2) return Duration::zero();
-  std::nth_element(known.begin(), known.begin() + (configuration.q2 - 1), known.end());
-  return known[configuration.q2 - 1];
+Duration RoundTrips::To(NodeId node) const {
+  const auto found = shortest_.find(node);
+  return found == shortest_.end() ? Duration::zero() : std::min(found->second.current, found->second.before);
 }
 
 }  // namespace decree::paxos

@@ -6,7 +6,6 @@
 #include <map>
 
 #include "paxos/base/time.h"
-#include "paxos/core/protocol/membership.h"
 #include "paxos/core/protocol/types.h"
 
 namespace decree::paxos {
@@ -14,9 +13,8 @@ namespace decree::paxos {
 class RoundTrips {
  public:
   void OnAnswer(NodeId from, Duration round_trip, Time now);
-  // How long the nearest take of whom a phase-2 quorum needs an answer, this node itself among them; zero while that is
-  // not known.
-  Duration OfQuorum(const Configuration& configuration) const;
+  // Zero while it is not known.
+  Duration To(NodeId node) const;
 
  private:
   struct Shortest {

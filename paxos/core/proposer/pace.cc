@@ -15,8 +15,9 @@ void Pace::OnSent(Slot slot, Time now) {
   last_sent_ = now;
 }
 
-void Pace::OnChosen(Slot slot, Time now) {
+void Pace::OnChosen(Slot slot, Duration round_trip, Time now) {
   constexpr int kWeight = 8;
+  round_trip_ = round_trip;
   const auto sent = sent_.find(slot);
   if (sent == sent_.end()) return;
   const Duration work = std::max(now - sent->second - round_trip_, Duration::zero());

@@ -19,10 +19,10 @@ class Pace {
 
   // Nothing is on its way, and nothing is known of the way.
   void Reset();
-  // How long a quorum takes to answer what no disk holds up; zero if that is not known.
-  void SetRoundTrip(Duration round_trip) { round_trip_ = round_trip; }
   void OnSent(Slot slot, Time now);
-  void OnChosen(Slot slot, Time now);
+  // `round_trip`: to the voter whose vote made the quorum, without its disk; zero if that is not known. It is this
+  // voter that slots wait for, however near others are that are dead or slow.
+  void OnChosen(Slot slot, Duration round_trip, Time now);
 
   // kTimeNever if the next must wait until nothing is on its way.
   Time NextAt() const;

@@ -214,10 +214,10 @@ Time Proposer::NextBatchAt(Slot chosen_index) const {
   return phase2_.slots() == 0 ? Time::min() : pace_.NextAt();
 }
 
-std::vector<SlotEntry> Proposer::OnAccepted(NodeId from, const Accepted& accepted, const Configuration& configuration,
-                                            Time now) {
+std::vector<SlotEntry> Proposer::OnAccepted(NodeId from, Duration round_trip, const Accepted& accepted,
+                                            const Configuration& configuration, Time now) {
   std::vector<SlotEntry> chosen = phase2_.OnAccepted(from, accepted, configuration);
-  for (const SlotEntry& item : chosen) pace_.OnChosen(item.slot, now);
+  for (const SlotEntry& item : chosen) pace_.OnChosen(item.slot, round_trip, now);
   return chosen;
 }
 

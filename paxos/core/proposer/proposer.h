@@ -67,13 +67,11 @@ class Proposer {
   void ProposeNoOp();
   // Puts in flight what there is room for, and sends it.
   void Pump(const Configuration& configuration, Slot chosen_index, Time now, Outbox& outbox, Output& out);
-  // What got its quorum with these votes.
-  std::vector<SlotEntry> OnAccepted(NodeId from, const Accepted& accepted, const Configuration& configuration,
-                                    Time now);
+  // What got its quorum with these votes. `round_trip`: to their sender.
+  std::vector<SlotEntry> OnAccepted(NodeId from, Duration round_trip, const Accepted& accepted,
+                                    const Configuration& configuration, Time now);
   void OnVoterKnows(NodeId voter, Slot chosen_index) { phase2_.OnVoterKnows(voter, chosen_index); }
   void CheckChosen(Slot chosen_index) const { phase2_.CheckChosen(chosen_index); }
-  // How long a quorum takes to answer, whatever its disks do.
-  void SetRoundTrip(Duration round_trip) { pace_.SetRoundTrip(round_trip); }
 
   void OnTick(const Configuration& configuration, Slot chosen_index, Time now, Outbox& outbox);
   Time NextDeadline() const;

@@ -257,12 +257,15 @@ TEST(PaperRulesTest, LaterSlotsDoNotWaitWhereTheWayIsLong) {
   };
   cluster.Pass(options.heartbeat);
   EXPECT_EQ(slots_of_two_commands(), 1u);
-  // From now on heartbeats are answered after 20 ms.
+  // From now on one follower is dead, and the other answers heartbeats after 20 ms.
+  cluster.Crash(leader % 3 + 1);
   cluster.Tick(Milliseconds(15));
   for (int i = 0; i < 150; ++i) {
     cluster.Tick(options.heartbeat);
     cluster.DeliverAll();
   }
+  cluster.Propose(leader, "shows whom slots wait for");
+  cluster.DeliverAll();
   EXPECT_EQ(slots_of_two_commands(), 2u);
 }
 

@@ -168,6 +168,22 @@ TEST(ReplicaTest, LeaderWithAStuckDiskStepsDown) {
   EXPECT_THAT(cluster.Applied(next), ElementsAre("slow"));
 }
 
+TEST(ReplicaTest, EachGroupOfRecordsHasAWholeTimeoutToBecomeDurable) {
+  ReplicaCluster cluster(3);
+  const uint32_t leader = cluster.ElectAny();
+  const Duration sync = Options().election_timeout_min * 4 / 5;
+  cluster.HoldRecords(leader);
+  cluster.Propose(leader, "first");
+  cluster.DeliverAll();
+  cluster.Propose(leader, "second");
+  cluster.Pass(sync);
+  cluster.SyncOldest(leader);
+  cluster.Pass(sync);
+  EXPECT_EQ(cluster.replica(leader).role(), Role::kLeader);
+  cluster.Pass(sync);
+  EXPECT_NE(cluster.replica(leader).role(), Role::kLeader);
+}
+
 TEST(ReplicaTest, LeaderThatWasHeldUpStepsDown) {
   ReplicaCluster cluster(1);
   ASSERT_TRUE(cluster.Elect(1));

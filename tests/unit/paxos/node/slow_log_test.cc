@@ -99,6 +99,19 @@ TEST_F(SlowLogTest, OnceItIsFastAgainItIsWrittenAtOnce) {
   EXPECT_FALSE(node->TakeLogWork().has_value());
 }
 
+TEST_F(SlowLogTest, AHangingWriteIsKnownBeforeItEnds) {
+  const auto node = Start(log_, machine_);
+  LeadAndExecute(*node, {"fast"});
+  Slow(*node);
+  const BackgroundWork work = Begin(*node, "a");
+  Pass(*node, Options().election_timeout_max);
+  EXPECT_FALSE(node->IsLogHanging());
+  Pass(*node, 2 * Options().election_timeout_max);
+  EXPECT_TRUE(node->IsLogHanging());
+  Finish(work, *node);
+  EXPECT_FALSE(node->IsLogHanging());
+}
+
 TEST_F(SlowLogTest, AWriteThatHangsEndsItsLeadership) {
   const auto node = Start(log_, machine_);
   LeadAndExecute(*node, {"fast"});

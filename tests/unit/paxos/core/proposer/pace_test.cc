@@ -10,42 +10,38 @@ namespace {
 constexpr Duration kDistantFrom = Milliseconds(2);
 
 // Sends one slot after another, each chosen after so long, until the average is steady.
-void Settle(Pace& pace, Duration taken) {
+void Settle(Pace& pace, Duration round_trip, Duration taken) {
   Time now = kStart;
   for (Slot slot = kFirstSlot; slot < Slot(100); ++slot) {
     pace.OnSent(slot, now);
     now += taken;
-    pace.OnChosen(slot, now);
+    pace.OnChosen(slot, round_trip, now);
   }
   pace.OnSent(Slot(100), kStart);
 }
 
 TEST(PaceTest, SlotsGoOutOneByOneWherePeersAreNear) {
   Pace pace(kDistantFrom);
-  Settle(pace, Milliseconds(1));
   EXPECT_EQ(pace.NextAt(), kTimeNever) << "the way is not known yet";
-  pace.SetRoundTrip(Milliseconds(1));
+  Settle(pace, Milliseconds(1), Milliseconds(1));
   EXPECT_EQ(pace.NextAt(), kTimeNever);
 }
 
 TEST(PaceTest, SeveralAreOnTheirWayWhereItIsLong) {
   Pace pace(kDistantFrom);
-  pace.SetRoundTrip(Milliseconds(16));
-  Settle(pace, Milliseconds(16));
+  Settle(pace, Milliseconds(16), Milliseconds(16));
   EXPECT_EQ(pace.NextAt(), kStart + Milliseconds(2));
 }
 
 TEST(PaceTest, NoneGoesOutBeforeTheOneAheadCanHaveBeenWorkedOff) {
   Pace pace(kDistantFrom);
-  pace.SetRoundTrip(Milliseconds(16));
-  Settle(pace, Milliseconds(16 + 6));
+  Settle(pace, Milliseconds(16), Milliseconds(16 + 6));
   EXPECT_NEAR(ToMilliseconds(pace.NextAt() - kStart), 6, 1);
 }
 
 TEST(PaceTest, SlotsGoOutOneByOneWhereTheDiskTakesLongerThanTheWay) {
   Pace pace(kDistantFrom);
-  pace.SetRoundTrip(Milliseconds(16));
-  Settle(pace, Milliseconds(16 + 20));
+  Settle(pace, Milliseconds(16), Milliseconds(16 + 20));
   EXPECT_EQ(pace.NextAt(), kTimeNever);
 }
 
