@@ -32,6 +32,7 @@ add_library(decree_kv STATIC
   store/store_env.cc
   store/store_home.cc
   store/table_check.cc
+  store/torn_manifest.cc
   store/write_pace.cc
   view.cc
 )

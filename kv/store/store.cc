@@ -9,6 +9,7 @@
 
 #include "kv/store/memory_reads.h"
 #include "kv/store/table_check.h"
+#include "kv/store/torn_manifest.h"
 #include "paxos/base/end_process.h"
 
 namespace decree::kv {
@@ -154,7 +155,11 @@ StatusOr<std::shared_ptr<Store>> Store::Open(const std::string& path, paxos::Fil
   // Compressing values, which may not even shrink, would take a tenth of a node's time under writes.
   db_options.compression = leveldb::kNoCompression;
   leveldb::DB* db = nullptr;
-  const leveldb::Status opened = leveldb::DB::Open(db_options, path, &db);
+  leveldb::Status opened = leveldb::DB::Open(db_options, path, &db);
+  if (opened.IsCorruption()) {
+    ASSIGN_OR_RETURN(const bool was_torn, EraseTornManifestRecord(files, path));
+    if (was_torn) opened = leveldb::DB::Open(db_options, path, &db);
+  }
   if (IsDamage(opened)) return absl::DataLossError(DamageText(path, opened));
   if (!opened.ok() && !is_new && !files.Exists(StrCat(path, "/CURRENT"))) {
     return absl::DataLossError(

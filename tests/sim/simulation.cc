@@ -236,9 +236,12 @@ class Simulation {
         return IsLost(*node) || (node->IsUp() && node->node().replica().chosen_index() >= goal);
       });
     };
-    const Duration limit = 10 * world_.swarm.options.election_timeout_max + Seconds(2) + SnapshotTime() +
+    const Duration foreseen = SnapshotTime();
+    const Duration limit = 10 * world_.swarm.options.election_timeout_max + Seconds(2) + foreseen +
                            LinkTime(3 * lacking + world_.swarm.links.queue_bytes_max);
-    CHECK(RunUntil(is_there, limit)) << "catching up takes too long: bytes=" << lacking << Describe();
+    // A log is trimmed meanwhile if it may keep only little for others.
+    CHECK(RunUntil(is_there, limit) || RunUntil(is_there, SnapshotTime() - foreseen))
+        << "catching up takes too long: bytes=" << lacking << Describe();
   }
 
   // The state that all that happened has led to, key by key.

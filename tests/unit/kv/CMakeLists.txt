@@ -20,5 +20,6 @@ decree_test(NAME kv_test LABEL unit
     store_env_test.cc
     store_test.cc
     table_check_test.cc
+    torn_manifest_test.cc
     write_pace_test.cc
   LIBRARIES decree::kv decree_test_support)
