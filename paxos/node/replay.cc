@@ -19,8 +19,8 @@ Status CheckStoreReaches(Slot applied, Slot trim_point) {
   if (applied >= trim_point) return OkStatus();
   return absl::DataLossError(StrCat("the store has applied slot ", applied.value(),
                                     " only, and the log no longer has the slots up to ", trim_point.value(),
-                                    ": the store is lost, or older than the log. Put the right store back, or replace "
-                                    "this node (`decreed join --replace`)"));
+                                    ": the store is lost, or older than the log. Put the right store back, or give "
+                                    "the state up (`decreed rebuild`)"));
 }
 
 Status CheckNextSlot(Slot found, Slot wanted, Slot chosen_index) {
@@ -42,10 +42,9 @@ Status CheckLogReaches(Slot last_slot, Slot applied) {
 }
 
 // What follows a configuration may be for newer versions only.
-Status CheckLevel(const Options& options, const Entry& entry) {
-  if (entry.kind != EntryKind::kConfiguration) return OkStatus();
-  ASSIGN_OR_RETURN(const Configuration configuration, Configuration::Decode(entry.payload));
-  return options.ValidateWith(configuration);
+Status CheckLevel(const Options& options, std::string_view encoded_configuration) {
+  ASSIGN_OR_RETURN(const Configuration configuration, Configuration::Decode(encoded_configuration));
+  return configuration.level.number > options.speaks.number ? NeedsNewerVersion(configuration.level) : OkStatus();
 }
 
 // Applies the slots up to `chosen_index` that the state machine lacks.
@@ -63,7 +62,7 @@ Status Replay(const Options& options, SegmentLog& log, StateMachine& machine, Sl
     std::vector<SlotCommands> slots;
     for (const Vote& vote : votes) {
       RETURN_IF_ERROR(CheckNextSlot(vote.slot, first.Plus(slots.size()), chosen_index));
-      RETURN_IF_ERROR(CheckLevel(options, *vote.entry));
+      if (vote.entry->kind == EntryKind::kConfiguration) RETURN_IF_ERROR(CheckLevel(options, vote.entry->payload));
       slots.push_back(CommandsOf(vote.slot, *vote.entry));
     }
     machine.Apply(slots, nullptr);  // Whoever asked is gone.
@@ -85,8 +84,14 @@ SlotCommands CommandsOf(Slot slot, const Entry& entry) {
   return result;
 }
 
+Status CheckLevelOfState(const Options& options, const LogIdentity& identity, const StateMachine& machine) {
+  const std::string applied = machine.configuration();
+  return CheckLevel(options, applied.empty() ? identity.first_known().Encode() : applied);
+}
+
 StatusOr<Slot> BringUpToDate(const Options& options, SegmentLog& log, StateMachine& machine,
                              const OnProgress& on_progress) {
+  RETURN_IF_ERROR(CheckLevelOfState(options, log.identity(), machine));
   const RecoveredLog& recovered = log.recovered();
   const Slot restored = log.identity().joined.has_value() ? kNoSlot : log.identity().founding.restored.slot;
   if (machine.has_state() && recovered.trim_point == kNoSlot && machine.applied() < restored) {

@@ -18,6 +18,9 @@ inline constexpr size_t kReplayBytes = 4 << 20;
 // What the state machine is to make of an entry, which must live as long.
 SlotCommands CommandsOf(Slot slot, const Entry& entry);
 
+// Refuses a state of a feature level that this program does not speak, naming the version that does.
+Status CheckLevelOfState(const Options& options, const LogIdentity& identity, const StateMachine& machine);
+
 // Lets the state machine apply all that is known to be chosen, and says up to where that is. Errors: the two do not
 // belong together, something is missing, or this program is too old for it.
 StatusOr<Slot> BringUpToDate(const Options& options, SegmentLog& log, StateMachine& machine,

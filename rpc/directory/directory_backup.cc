@@ -59,6 +59,7 @@ StatusOr<std::string> BackUpDirectory(const ServerOptions& server, const std::st
     return absl::FailedPreconditionError(
         StrCat(server.data, ": this node has given up its state, and has none; take the directory of another"));
   }
+  RETURN_IF_ERROR(paxos::CheckLevelOfState(server.core, identity, *machine));
   std::string contents = StrCat("what its store has, up to slot ", machine->applied().value(),
                                 ". The log could add nothing: ", std::string(log.status().message()));
   if (log.ok()) {

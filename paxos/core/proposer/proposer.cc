@@ -224,6 +224,7 @@ std::vector<SlotEntry> Proposer::OnAccepted(NodeId from, Duration round_trip, co
 void Proposer::Propose(Slot slot, EntryPtr entry) {
   CHECK_EQ(slot, next_slot_);
   CHECK(barrier_ == kNoSlot || slot == barrier_) << "rule 9: proposes behind a change of configuration";
+  CHECK_LT(phase2_.slots(), slots_in_flight_max_) << "rule 3: the next leader would not close slot " << slot;
   ++next_slot_;
   phase2_.Propose(slot, std::move(entry));
 }

@@ -442,6 +442,20 @@ kill "$taken"
 wait "$taken" || true
 expect 0 cluster up
 expect 0 decree get colour --timeout 15 && [ "$(cat "$work/out")" = grey ]
+
+# ---- From one version to the next ----
+mkdir "$work/next"
+ln -s "$DECREE_BIN/decree" "$work/next/decree"
+ln -s "$DECREE_BIN/next_decreed" "$work/next/decreed"
+expect 0 cluster stop 2
+DECREE_BIN=$work/next expect 0 cluster up
+expect 0 decree status && says "^version [0-9.]* (n1, n3) and next (n2)$"
+DECREE_BIN=$work/next expect 0 cluster roll
+expect 0 decree upgrade finish --timeout 15
+expect 0 decree get colour --endpoints "127.0.0.1:$port"
+expect 0 cluster down
+expect 1 "$DECREE_BIN/decreed" backup --data "$work/cluster/n1" "$work/backup" && says "install version next"
+
 expect 0 cluster wipe
 [ ! -e "$work/cluster" ] || fail "wipe leaves something behind: $(ls "$work/cluster")"
 echo "all as expected"

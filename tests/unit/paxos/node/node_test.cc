@@ -418,6 +418,21 @@ TEST_F(NodeTest, AnOldVersionAppliesNothingAfterAnUpgrade) {
   EXPECT_EQ(machine.applied(), kNoSlot);
 }
 
+TEST_F(NodeTest, AnOldVersionAppliesNothingToAStateThatIsNewerAlready) {
+  Configuration members = Voters(1);
+  members.level = {.number = 9, .version = "9.0"};
+  check::LogInMemory log(1, members);
+  {
+    EchoMachine machine;
+    const auto node = Start(log, machine, {.speaks = members.level});
+    LeadAndExecute(*node, {"a", "b", "c"});
+  }
+  EchoMachine machine;
+  const auto node = Node::Start(Options(), log, machine, transport_, clock_, Life(9), 9);
+  EXPECT_THAT(std::string(node.status().message()), HasSubstr("install version 9.0 or a later one"));
+  EXPECT_EQ(machine.applied(), kNoSlot);
+}
+
 // A command of the leader of three, which the others have not answered.
 class ProposedTest : public NodeTest {
  protected:
