@@ -117,6 +117,14 @@ void SimNode::StartProcess() {
   world_.oracle.OnStart(process->node->replica(), process->log->recovered().trim_point, *votes);
   last_role_ = paxos::Role::kFollower;
   process_ = std::move(process);
+  // Two leases at once would hardly ever show it, for a start also waits to hear from all others (rule 10).
+  CHECK(GrantEnd() >= grant_end_ || process_->log->recovered().promised.IsNone())
+      << "rule 7: n" << id_ << " has forgotten the lease that it granted";
+}
+
+Time SimNode::GrantEnd() const {
+  const Time now = clock_.Now();
+  return now + process_->node->replica().acceptor().LeaseLeftAgainst(paxos::kNoNode, now);
 }
 
 void SimNode::DieFor(Death death, Duration away_max) {
@@ -128,6 +136,8 @@ void SimNode::DieFor(Death death, Duration away_max) {
   disk_.Crash(death);
   disk_fails_after_ = 0;
   world_.oracle.OnCrash(id_);
+  // A step is carried out at once, however long it takes. The process has not lived to see the end of this one.
+  if (worked_until_ > world_.queue.now()) grant_end_ = Time::min();
   wake_at_ = Instant::max();
   // At least a little later than whatever the dying process had under way.
   const Duration away = clock_.spent() + random_.Between(Milliseconds(1), away_max);
@@ -351,6 +361,7 @@ void SimNode::FinishStep() {
     LOG(FATAL) << "n" << id_ << " finds fault where nobody lies: " << problem;
   }
   NoteLease(local_now);
+  grant_end_ = GrantEnd();
   world_.trace.Mix(id_.value(), replica.chosen_index().value() ^ replica.promised().round << 32);
   NoteRole();
   clock_.BeginEvent();

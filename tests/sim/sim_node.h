@@ -157,6 +157,8 @@ class SimNode final : private paxos::Transport {
   void OnClockChanged();
   void NoteLease(Time local_now);
   void NoteRole();
+  // Until when, by its own clock, the node promises nothing to another leader.
+  Time GrantEnd() const;
 
   World& world_;
   const paxos::NodeId id_;
@@ -185,6 +187,7 @@ class SimNode final : private paxos::Transport {
   bool is_discarded_ = false;
   bool was_found_old_ = false;  // its directory
   std::optional<paxos::DirectoryAge> copied_;
+  Time grant_end_ = Time::min();  // after its last step
   Instant leaps_after_;
   paxos::Role last_role_ = paxos::Role::kFollower;
 };
