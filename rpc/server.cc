@@ -172,6 +172,7 @@ Status Server::StartNode(const OnProgress& on_progress) {
   ASSIGN_OR_RETURN(node_, paxos::Node::Start(core, *recovered_->log, *recovered_->machine, peers_out_, clock_,
                                              own_.self.life, RandomNumber(), on_progress));
   node_->BeforeLogWrite(PushHeldWrites);
+  node_->WhenLogWriteWaits([this] { HandOutLogWork(); });
   return OkStatus();
 }
 
@@ -302,8 +303,12 @@ void Server::TendLog() {
 
 void Server::HandOutWork() {
   while (auto work = node_->TakeBackgroundWork()) snapshots_.Run(std::move(work->run), std::move(work->done));
-  if (auto work = node_->TakeLogWork()) log_writer_.Run(std::move(work->run), std::move(work->done));
+  HandOutLogWork();
   while (auto work = node_->TakeApplyWork()) apply_reads_.Run(std::move(work->run), std::move(work->done));
+}
+
+void Server::HandOutLogWork() {
+  if (auto work = node_->TakeLogWork()) log_writer_.Run(std::move(work->run), std::move(work->done));
 }
 
 void Server::NoteProblems() {

@@ -72,6 +72,7 @@ class Server {
   void TendLog();
   // Gives to other threads what would hold the loop up.
   void HandOutWork();
+  void HandOutLogWork();
   void Drain();
   void Close();
   // Connects to the nodes that there are now.

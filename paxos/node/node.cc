@@ -203,6 +203,7 @@ void Node::WriteLog() {
       },
       [this, write] { OnWritten(std::move(write->batches), write->group); });
   writes_wait_ = log_.is_out();
+  if (writes_wait_) on_log_write_waiting_();
 }
 
 void Node::OnWritten(std::vector<RecordBatch> batches, std::optional<Group> group) {

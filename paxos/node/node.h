@@ -74,6 +74,8 @@ class Node {
 
   // `action` is called each time before the log is written, which takes a while: what was answered can leave by then.
   void BeforeLogWrite(std::function<void()> action) { before_log_write_ = std::move(action); }
+  // `action` is called as soon as `TakeLogWork` has a write, so that a slow disk works while earlier slots are applied.
+  void WhenLogWriteWaits(std::function<void()> action) { on_log_write_waiting_ = std::move(action); }
 
   // ---- Inputs; each is followed, sooner or later, by a Turn ----
 
@@ -187,6 +189,7 @@ class Node {
   const Clock& clock_;
   Replica replica_;
   std::function<void()> before_log_write_ = [] {};
+  std::function<void()> on_log_write_waiting_ = [] {};
 
   Output out_;  // What the inputs since the last Turn have asked for.
   // Where the disk is full, these wait until there is room.

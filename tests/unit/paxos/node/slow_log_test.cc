@@ -80,6 +80,22 @@ TEST_F(SlowLogTest, ACommandWaitsForItAndTheRestGoesOn) {
   EXPECT_THAT(machine_.commands, testing::ElementsAre("a", "b", "c"));
 }
 
+TEST_F(SlowLogTest, TheNextWriteBeginsBeforeTheLastIsApplied) {
+  const auto node = Start(log_, machine_);
+  LeadAndExecute(*node, {"fast"});
+  Slow(*node);
+  const BackgroundWork work = Begin(*node, "a");
+  node->Propose("b", kTimeNever, Into(ends_));
+  std::optional<BackgroundWork> next;
+  node->WhenLogWriteWaits([&] {
+    next = node->TakeLogWork();
+    EXPECT_THAT(machine_.commands, IsEmpty());
+  });
+  Finish(work, *node);
+  EXPECT_TRUE(next.has_value());
+  EXPECT_THAT(machine_.commands, testing::ElementsAre("a"));
+}
+
 TEST_F(SlowLogTest, OnceItIsFastAgainItIsWrittenAtOnce) {
   const auto node = Start(log_, machine_);
   LeadAndExecute(*node, {"fast"});
