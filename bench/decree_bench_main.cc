@@ -75,8 +75,8 @@ void AddOptions(CLI::App& app, rpc::LayeredOptions& shared, Arguments& arguments
       ->check(rpc::Address());
   CLI::Option* const load =
       app.add_option("--load", arguments.load,
-                     "put, get, stale-get, swap, modify (a read and a swap), insert (new keys), mixed, or "
-                     "YCSB's ycsb-a, -b, -c, -d, -f")
+                     "put, get, stale-get, swap, modify (a read and a swap), insert (new keys), add (to counters), "
+                     "range (100 keys), mixed, or YCSB's ycsb-a, -b, -c, -d, -f")
           ->capture_default_str();
   app.add_option("--mix", arguments.mix, "Shares of kinds in place of a load, such as put=50,get=50")->excludes(load);
   app.add_option_function<std::string>(
@@ -127,8 +127,12 @@ Status Complete(Arguments& arguments) {
     workload.distribution = distributions.at(arguments.distribution);
   }
   RETURN_IF_ERROR(workload.Validate());
+  if (arguments.target == "etcd" && workload.Has(Kind::kAdd)) {
+    return absl::InvalidArgumentError("etcd has no counters; the nearest load is modify");
+  }
   double led = 0;
-  for (const Kind kind : {Kind::kPut, Kind::kGet, Kind::kSwap, Kind::kModify, Kind::kInsert}) {
+  for (const Kind kind :
+       {Kind::kPut, Kind::kGet, Kind::kSwap, Kind::kModify, Kind::kInsert, Kind::kAdd, Kind::kRange}) {
     led += workload.shares[static_cast<size_t>(kind)];
   }
   arguments.target_options.needs_leader = led > 0 || arguments.preload || arguments.preload_only;

@@ -32,6 +32,8 @@ void FillReply(const v1::CompareAndSwapResponse& response, Reply& reply) {
   reply.swapped = response.swapped();
   reply.revision = reply.swapped ? response.header().revision() : response.current().mod_revision();
 }
+void FillReply(const v1::CounterResponse& response, Reply& reply) { reply.revision = response.header().revision(); }
+void FillReply(const v1::RangeResponse& response, Reply& reply) { reply.found = response.kvs_size() > 0; }
 void FillReply(const v1::PipelinedResponse& response, Reply& reply) {
   switch (response.response_case()) {
     case v1::PipelinedResponse::kPut:
@@ -40,6 +42,10 @@ void FillReply(const v1::PipelinedResponse& response, Reply& reply) {
       return FillReply(response.get(), reply);
     case v1::PipelinedResponse::kCompareAndSwap:
       return FillReply(response.compare_and_swap(), reply);
+    case v1::PipelinedResponse::kAdd:
+      return FillReply(response.add(), reply);
+    case v1::PipelinedResponse::kRange:
+      return FillReply(response.range(), reply);
     default:
       reply.status = absl::InternalError("the answer to a request of another kind");
   }
@@ -102,19 +108,40 @@ class DecreeTarget final : public StoreTarget {
     Send(request.kind, std::move(wire), waiter);
   }
 
+  void StartAdd(const Request& request, Waiter& waiter) override {
+    v1::PipelinedRequest wire;
+    v1::AddRequest& add = *wire.mutable_add();
+    add.mutable_header()->set_no_forwarding(true);
+    add.set_key(request.key);
+    add.mutable_key()->at(request.key.find('/')) = '+';  // Not among the keys that hold other values.
+    add.set_amount(1);
+    Send(request.kind, std::move(wire), waiter);
+  }
+
+  void StartRange(const Request& request, Waiter& waiter) override {
+    v1::PipelinedRequest wire;
+    v1::RangeRequest& range = *wire.mutable_range();
+    range.set_first(request.key);
+    range.set_end(request.end);
+    range.set_no_forwarding(true);
+    Send(request.kind, std::move(wire), waiter);
+  }
+
   void Send(Kind kind, v1::PipelinedRequest wire, Waiter& waiter);
   void CallUnary(Kind kind, const v1::PipelinedRequest& wire, Waiter& waiter) {
+    const auto fill = [](const auto& response, Reply& reply) { FillReply(response, reply); };
     switch (wire.request_case()) {
       case v1::PipelinedRequest::kPut:
-        return Ask<v1::PutResponse>(kv_, kind, &Stub::PrepareAsyncPut, wire.put(), waiter,
-                                    [](const auto& response, Reply& reply) { FillReply(response, reply); });
+        return Ask<v1::PutResponse>(kv_, kind, &Stub::PrepareAsyncPut, wire.put(), waiter, fill);
       case v1::PipelinedRequest::kGet:
-        return Ask<v1::GetResponse>(kv_, kind, &Stub::PrepareAsyncGet, wire.get(), waiter,
-                                    [](const auto& response, Reply& reply) { FillReply(response, reply); });
+        return Ask<v1::GetResponse>(kv_, kind, &Stub::PrepareAsyncGet, wire.get(), waiter, fill);
+      case v1::PipelinedRequest::kAdd:
+        return Ask<v1::CounterResponse>(kv_, kind, &Stub::PrepareAsyncAdd, wire.add(), waiter, fill);
+      case v1::PipelinedRequest::kRange:
+        return Ask<v1::RangeResponse>(kv_, kind, &Stub::PrepareAsyncRange, wire.range(), waiter, fill);
       default:
         return Ask<v1::CompareAndSwapResponse>(kv_, kind, &Stub::PrepareAsyncCompareAndSwap, wire.compare_and_swap(),
-                                               waiter,
-                                               [](const auto& response, Reply& reply) { FillReply(response, reply); });
+                                               waiter, fill);
     }
   }
 

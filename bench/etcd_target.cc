@@ -1,5 +1,7 @@
 // etcd under the same load, by its v3 interface.
 
+#include <glog/logging.h>
+
 #include "bench/store_target.h"
 #include "etcd/rpc.grpc.pb.h"
 
@@ -12,7 +14,7 @@ using EtcdStub = etcdserverpb::KV::Stub;
 uint64_t RevisionOf(const etcdserverpb::ResponseHeader& header) { return static_cast<uint64_t>(header.revision()); }
 
 void NoteFound(const etcdserverpb::RangeResponse& range, Reply& reply) {
-  reply.found = range.kvs_size() == 1;
+  reply.found = range.kvs_size() > 0;
   if (reply.found) reply.revision = static_cast<uint64_t>(range.kvs(0).mod_revision());
 }
 
@@ -38,6 +40,15 @@ class EtcdTarget final : public StoreTarget {
     range.set_serializable(request.kind == Kind::kStaleGet);
     Ask<etcdserverpb::RangeResponse>(kv_, request.kind, &EtcdStub::PrepareAsyncRange, range, waiter, NoteFound);
   }
+
+  void StartRange(const Request& request, Waiter& waiter) override {
+    etcdserverpb::RangeRequest range;
+    range.set_key(request.key);
+    range.set_range_end(request.end);
+    Ask<etcdserverpb::RangeResponse>(kv_, request.kind, &EtcdStub::PrepareAsyncRange, range, waiter, NoteFound);
+  }
+
+  void StartAdd(const Request&, Waiter&) override { LOG(FATAL) << "etcd has no counters"; }
 
   // If the key's last change is as expected, puts it; reads it otherwise.
   void StartSwap(const Request& request, Waiter& waiter) override {

@@ -87,6 +87,7 @@ class Load::Slot final : public Waiter {
     const bool has_value = kind == Kind::kPut || kind == Kind::kSwap;
     load_.target_.Start({.kind = kind,
                          .key = load_.workload_.KeyAt(request_.key),
+                         .end = kind == Kind::kRange ? load_.workload_.KeyAt(request_.key + kRangeKeys) : std::string(),
                          .value = has_value ? load_.workload_.NextValue() : std::string_view(),
                          .expected_revision = expected_revision},
                         *this);
@@ -209,7 +210,8 @@ Time Load::NextEvent() const {
 
 void Load::OnDone(Slot& slot, const Reply& reply, Time now) {
   const auto [kind, key] = slot.request();
-  if (workload_.Has(Kind::kSwap) && reply.status.ok()) RevisionOf(key) = reply.revision;
+  const bool tells_of_key = kind != Kind::kAdd && kind != Kind::kRange;
+  if (workload_.Has(Kind::kSwap) && tells_of_key && reply.status.ok()) RevisionOf(key) = reply.revision;
   if (phase_ == Phase::kPreload) {
     if (reply.status.ok()) {
       ++written_;
@@ -238,7 +240,7 @@ void Load::Note(Kind kind, Duration latency, const Reply& reply, Time now) {
   if (is_measuring_) {
     result_.longest_gap = std::max(result_.longest_gap, now - last_success_);
     result_.latency[static_cast<size_t>(kind)].Add(latency);
-    const bool is_read = kind == Kind::kGet || kind == Kind::kStaleGet;
+    const bool is_read = kind == Kind::kGet || kind == Kind::kStaleGet || kind == Kind::kRange;
     if (is_read && !reply.found) ++result_.not_found;
     if ((kind == Kind::kSwap || kind == Kind::kModify) && !reply.swapped) ++result_.swaps_lost;
   }

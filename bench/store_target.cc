@@ -37,6 +37,10 @@ void StoreTarget::Start(const Request& request, Waiter& waiter) {
       return StartGet(request, waiter);
     case Kind::kSwap:
       return StartSwap(request, waiter);
+    case Kind::kAdd:
+      return StartAdd(request, waiter);
+    case Kind::kRange:
+      return StartRange(request, waiter);
     default:
       return StartPut(request, waiter);
   }

@@ -20,6 +20,8 @@ class StoreTarget : public GrpcTarget {
   virtual void StartPut(const Request& request, Waiter& waiter) = 0;
   virtual void StartGet(const Request& request, Waiter& waiter) = 0;
   virtual void StartSwap(const Request& request, Waiter& waiter) = 0;
+  virtual void StartAdd(const Request& request, Waiter& waiter) = 0;
+  virtual void StartRange(const Request& request, Waiter& waiter) = 0;
   // Asks an endpoint, for so long, whether it leads.
   virtual StatusOr<bool> Leads(size_t endpoint, Duration timeout) = 0;
   // The leader that a node has named which refused a call, and has carried out nothing.

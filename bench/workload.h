@@ -20,8 +20,11 @@ enum class Kind {
   kSwap,    // compare-and-swap on the revision that was last seen of the key
   kModify,  // a read, and a swap on what it saw
   kInsert,  // a put of a key that is new
+  kAdd,     // adds 1 to a counter; counters have keys of their own
+  kRange,   // a linearizable read of `kRangeKeys` keys in a row
 };
-inline constexpr size_t kKinds = 6;
+inline constexpr size_t kKinds = 8;
+inline constexpr uint32_t kRangeKeys = 100;
 
 std::string_view KindName(Kind kind);
 
@@ -35,7 +38,7 @@ struct WorkloadOptions {
   size_t key_bytes = 24;
   size_t value_bytes = 256;
 
-  // put, get, stale-get, swap, modify, insert, mixed, or ycsb-a, b, c, d, f. kInvalidArgument: lists them.
+  // put, get, stale-get, swap, modify, insert, add, range, mixed, or ycsb-a, b, c, d, f. kInvalidArgument: lists them.
   Status SetLoad(std::string_view name);
   // "put=50,get=50". kInvalidArgument: what is wrong, and what is allowed.
   Status SetMix(std::string_view mix);

@@ -1,5 +1,5 @@
 # What a client can check before it sends a request.
-add_library(decree_kv_limits STATIC limits.cc)
+add_library(decree_kv_limits STATIC key_range.cc limits.cc)
 add_library(decree::kv_limits ALIAS decree_kv_limits)
 target_link_libraries(decree_kv_limits PUBLIC decree::paxos_base)
 
@@ -11,12 +11,16 @@ add_library(decree_kv STATIC
   history/range_scan.cc
   history/removed_parts.cc
   history/revision_times.cc
+  keys/head_cursor.cc
   keys/key_codec.cc
   keys/key_index.cc
   keys/key_record.cc
   keys/newest_records.cc
   keys/overlay.cc
   keys/record_cache.cc
+  operations/key_operations.cc
+  operations/needs.cc
+  range_query.cc
   received_state.cc
   sessions/answer_block.cc
   sessions/session_owners.cc

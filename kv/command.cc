@@ -1,60 +1,74 @@
 #include "kv/command.h"
 
-#include <google/protobuf/io/coded_stream.h>
-#include <google/protobuf/wire_format_lite.h>
-
+#include "kv/key_range.h"
 #include "kv/sessions/sessions.h"
 #include "paxos/base/checksum.h"
 
 namespace decree::kv {
 namespace {
 
-constexpr uint64_t kHashSeed = 0x72657175657374;                    // "request"
-constexpr int kKeyFieldNumber = v1::PutOperation::kKeyFieldNumber;  // of every operation on one key
+constexpr uint64_t kHashSeed = 0x72657175657374;  // "request"
 
 bool IsWellFormed(const v1::OpenSessionOperation& open) {
   const size_t owner_bytes = open.owner().size();
   return owner_bytes > 0 && owner_bytes <= kOwnerBytesMax && FromWire(open.limits()).has_value();
 }
 
-// Calls `visit` with the number and the bytes of each field that has a length, until it returns false.
-template <typename Visit>
-void VisitFields(std::string_view message, const Visit& visit) {
-  using google::protobuf::internal::WireFormatLite;
-  google::protobuf::io::CodedInputStream input(reinterpret_cast<const uint8_t*>(message.data()),
-                                               static_cast<int>(message.size()));
-  while (const uint32_t tag = input.ReadTag()) {
-    if (WireFormatLite::GetTagWireType(tag) != WireFormatLite::WIRETYPE_LENGTH_DELIMITED) {
-      if (!WireFormatLite::SkipField(&input, tag)) return;
-      continue;
-    }
-    uint32_t size = 0;
-    if (!input.ReadVarint32(&size)) return;
-    const std::string_view field = message.substr(static_cast<size_t>(input.CurrentPosition()), size);
-    if (field.size() < size || !visit(WireFormatLite::GetTagFieldNumber(tag), field)) return;
-    if (!input.Skip(static_cast<int>(size))) return;
+Status CheckAtMost(const char* name, size_t asked, size_t most) {
+  if (asked <= most) return OkStatus();
+  return absl::InvalidArgumentError(StrCat(name, " is ", asked, "; the limit is ", most));
+}
+
+Status CheckOperation(const v1::CompareAndSwapOperation& swap) {
+  RETURN_IF_ERROR(CheckKey(swap.key()));
+  RETURN_IF_ERROR(CheckValue(swap.value()));
+  if (swap.has_expected_absent() && !swap.expected_absent()) {
+    return absl::InvalidArgumentError("expected_absent is false; leave it out, or set it");
   }
+  if (swap.expected_case() == v1::CompareAndSwapOperation::EXPECTED_NOT_SET) {
+    return absl::InvalidArgumentError(
+        "a compare-and-swap names what it expects: a value, a version, a revision, or absence");
+  }
+  return CheckValue(swap.expected_value());
+}
+
+Status CheckOperation(const v1::CompareAndDeleteOperation& del) {
+  RETURN_IF_ERROR(CheckKey(del.key()));
+  if (del.expected_case() == v1::CompareAndDeleteOperation::EXPECTED_NOT_SET) {
+    return absl::InvalidArgumentError("a compare-and-delete names what it expects: a value, a version or a revision");
+  }
+  return CheckValue(del.expected_value());
+}
+
+Status CheckOperation(const v1::DeleteRangeOperation& del) {
+  RETURN_IF_ERROR(CheckRangeOf(del));
+  // A request that somebody forgot to fill in must not delete everything.
+  if (RangeOf(del) == KeyRange()) {
+    return absl::InvalidArgumentError("the range has no first, end or prefix; for all keys, let first be a zero byte");
+  }
+  RETURN_IF_ERROR(CheckAtMost("keys_max", del.keys_max(), kBudgetKeys));
+  return CheckAtMost("bytes_max", del.bytes_max(), kBudgetBytes);
+}
+
+Status CheckOperation(const v1::CounterOperation& counter) {
+  if (counter.has_min() && counter.has_max() && counter.min() > counter.max()) {
+    return absl::InvalidArgumentError(StrCat("min is ", counter.min(), ", above max, which is ", counter.max()));
+  }
+  return CheckKey(counter.key());
+}
+
+Status CheckOperation(const v1::AppendOperation& append) {
+  RETURN_IF_ERROR(CheckKey(append.key()));
+  RETURN_IF_ERROR(CheckValue(append.suffix()));
+  return CheckAtMost("length_max", append.length_max(), kValueBytesMax);
+}
+
+Status CheckGuard(const v1::CommandGuard& guard) {
+  const Status key = CheckKey(guard.key());
+  return key.ok() ? key : absl::InvalidArgumentError(StrCat("guard: ", key.message()));
 }
 
 }  // namespace
-
-std::optional<Lookup> FindLookup(std::string_view command) {
-  std::optional<Lookup> found;
-  VisitFields(command, [&found](int operation, std::string_view fields) {
-    const bool is_swap = operation == v1::Command::kCompareAndSwapFieldNumber;
-    if (!is_swap && operation != v1::Command::kPutFieldNumber && operation != v1::Command::kDeleteFieldNumber) {
-      return true;
-    }
-    found.emplace();
-    VisitFields(fields, [&](int number, std::string_view bytes) {
-      if (number == kKeyFieldNumber) found->key = bytes;
-      if (number == v1::CompareAndSwapOperation::kExpectedValueFieldNumber) found->value_bytes = bytes.size();
-      return is_swap || found->key.empty();
-    });
-    return false;
-  });
-  return found;
-}
 
 std::optional<v1::Command> ParseCommand(std::string_view bytes) {
   v1::Command command;
@@ -63,29 +77,23 @@ std::optional<v1::Command> ParseCommand(std::string_view bytes) {
 }
 
 Status CheckCommand(const v1::Command& command) {
+  if (command.has_guard()) RETURN_IF_ERROR(CheckGuard(command.guard()));
   switch (command.operation_case()) {
     case v1::Command::kPut:
       RETURN_IF_ERROR(CheckKey(command.put().key()));
       return CheckValue(command.put().value());
     case v1::Command::kDelete:
       return CheckKey(command.delete_().key());
-    case v1::Command::kCompareAndSwap: {
-      const v1::CompareAndSwapOperation& swap = command.compare_and_swap();
-      RETURN_IF_ERROR(CheckKey(swap.key()));
-      RETURN_IF_ERROR(CheckValue(swap.value()));
-      switch (swap.expected_case()) {
-        case v1::CompareAndSwapOperation::kExpectedValue:
-          return CheckValue(swap.expected_value());
-        case v1::CompareAndSwapOperation::kExpectedAbsent:
-          if (swap.expected_absent()) return OkStatus();
-          return absl::InvalidArgumentError("expected_absent is false; leave it out, or set it");
-        case v1::CompareAndSwapOperation::EXPECTED_NOT_SET:
-          return absl::InvalidArgumentError(
-              "a compare-and-swap names what it expects: a value, a version, a revision, or absence");
-        default:
-          return OkStatus();
-      }
-    }
+    case v1::Command::kCompareAndSwap:
+      return CheckOperation(command.compare_and_swap());
+    case v1::Command::kCompareAndDelete:
+      return CheckOperation(command.compare_and_delete());
+    case v1::Command::kDeleteRange:
+      return CheckOperation(command.delete_range());
+    case v1::Command::kCounter:
+      return CheckOperation(command.counter());
+    case v1::Command::kAppend:
+      return CheckOperation(command.append());
     case v1::Command::kOpenSession:
     case v1::Command::kCloseSession:
     case v1::Command::kSettle:
@@ -115,7 +123,10 @@ bool IsWellFormed(const v1::Command& command) {
   }
 }
 
-bool MayAddToKeys(const v1::Command& command) { return DoesSomethingToKeys(command) && !command.has_delete_(); }
+bool MayAddToKeys(const v1::Command& command) {
+  return DoesSomethingToKeys(command) && !command.has_delete_() && !command.has_compare_and_delete() &&
+         !command.has_delete_range();
+}
 
 bool DoesSomethingToKeys(const v1::Command& command) {
   switch (command.operation_case()) {

@@ -18,13 +18,6 @@ inline constexpr size_t kOwnerBytesMax = 255;
 
 // Nothing if the bytes are no command that this program knows.
 std::optional<v1::Command> ParseCommand(std::string_view bytes);
-// What a command looks up before it is carried out, found without parsing all of it.
-struct Lookup {
-  std::string_view key;               // part of the command's bytes
-  std::optional<size_t> value_bytes;  // a value of this size is compared
-};
-// Nothing if it looks up no key. It may miss one in bytes that no client of ours has made.
-std::optional<Lookup> FindLookup(std::string_view command);
 // Whether the command has an operation with all required fields, and a session where the operation needs one.
 bool IsWellFormed(const v1::Command& command);
 // Whether the command reads or changes keys. Sessions keep the answers to such commands.

@@ -13,6 +13,14 @@ namespace decree::kv {
 inline constexpr size_t kKeyBytesMax = 4 << 10;
 inline constexpr size_t kValueBytesMax = 1 << 20;
 
+// The budget of one request: how many keys it may delete, sort or return, and how many bytes these and their values
+// may have. A single key is within it whatever its size.
+inline constexpr size_t kBudgetKeys = 10'000;
+inline constexpr size_t kBudgetBytes = 1 << 20;
+
+// A limit that a request may lower; 0 leaves it at `most`.
+constexpr size_t LimitOf(size_t asked, size_t most) { return asked == 0 || asked > most ? most : asked; }
+
 // Errors are kInvalidArgument, with the limit and the size.
 Status CheckKey(std::string_view key);
 Status CheckValue(std::string_view value);

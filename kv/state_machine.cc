@@ -4,6 +4,7 @@
 
 #include <glog/logging.h>
 
+#include "kv/operations/key_operations.h"
 #include "kv/received_state.h"
 #include "kv/sessions/answer_block.h"
 #include "kv/snapshot/state_reader.h"
@@ -17,6 +18,21 @@ namespace {
 constexpr size_t kBatchBytes = 4 << 20;
 // A session's id is its position in the log: the slot, with the index within the slot in the lowest bits.
 constexpr int kIndexBits = 20;
+// Slots that may cause this much work (operations/needs.h) are not applied together, however small they are.
+constexpr size_t kMuchWork = 1 << 20;
+// Ranges can take long and write next to nothing. After so many slots with some, a checkpoint keeps restarts short.
+constexpr size_t kRangeSlotsMax = 2000;
+
+void PutDetail(std::string& out, const v1::CommandResult& result) {
+  if (result.has_numbers()) {
+    PutU64(out, static_cast<uint64_t>(result.numbers().before()));
+    PutU64(out, static_cast<uint64_t>(result.numbers().after()));
+  } else if (result.has_range()) {
+    PutU32(out, result.range().keys());
+  } else if (result.has_guard_key()) {
+    PutU64(out, result.guard_key().mod_revision());
+  }
+}
 
 // Serialises a result deterministically, independently of Protobuf's version.
 std::string ResultBytes(const v1::CommandResult& result) {
@@ -30,26 +46,8 @@ std::string ResultBytes(const v1::CommandResult& result) {
   PutU64(out, result.session());
   if (result.has_settled()) PutString(out, ResultBytes(result.settled()));
   if (result.oldest_revision() != 0) PutU64(out, result.oldest_revision());
+  PutDetail(out, result);
   return out;
-}
-
-// Compares the value only if the sizes match. So the cost of a comparison was paid by the bytes that the client has
-// sent.
-bool IsAsExpected(const v1::CompareAndSwapOperation& swap, Overlay& overlay) {
-  const std::optional<KeyCounters>& head = overlay.CountersOf(swap.key());
-  if (swap.expected_case() == v1::CompareAndSwapOperation::kExpectedAbsent) return !head.has_value();
-  if (!head.has_value()) return false;
-  switch (swap.expected_case()) {
-    case v1::CompareAndSwapOperation::kExpectedValue:
-      return head->value_bytes == swap.expected_value().size() &&
-             overlay.RecordOf(swap.key())->value == swap.expected_value();
-    case v1::CompareAndSwapOperation::kExpectedVersion:
-      return head->version == swap.expected_version();
-    case v1::CompareAndSwapOperation::kExpectedModRevision:
-      return head->modified.main == swap.expected_mod_revision();
-    default:
-      return false;
-  }
 }
 
 // Nothing if it was removed since.
@@ -190,27 +188,49 @@ StatusOr<std::unique_ptr<StateMachine>> StateMachine::Open(StoreHome& home, std:
 
 // ---- Applying ----
 
-void StateMachine::ReadAhead(const paxos::SlotCommands& slot, std::vector<std::function<void()>>& reads) {
-  for (const std::string_view command : slot.commands) {
-    const std::optional<Lookup> lookup = FindLookup(command);
-    if (!lookup.has_value() || IsInMemory(*lookup)) continue;
+bool StateMachine::ReadAhead(const paxos::SlotCommands& slot, std::vector<std::function<void()>>& reads) {
+  Needs needs;
+  needs.keys.reserve(slot.commands.size());
+  for (const std::string_view command : slot.commands) needs.Add(command);
+  if (!needs.ranges.empty() || needs.work >= kMuchWork) {
+    if (slot.slot != state_.applied.Next()) return false;
+    for (const RangeLookup& lookup : needs.ranges) reads.push_back(ReadRangeAhead(lookup));
+    // Even if there is nothing to read, the node is to have a turn between any two such slots.
+    if (needs.ranges.empty()) reads.emplace_back([] {});
+  }
+  for (const Lookup& lookup : needs.keys) {
+    if (IsInMemory(lookup)) continue;
     RARE_CASE("what a command needs was read ahead of it");
-    reads.emplace_back([view = view(), key = std::string(lookup->key), needs_value = lookup->value_bytes.has_value()] {
-      needs_value ? static_cast<void>(view->Get(key)) : static_cast<void>(view->CountersOf(key));
+    reads.emplace_back([view = view(), key = std::string(lookup.key), lookup] {
+      const std::optional<KeyCounters> counters = view->CountersOf(key);
+      if (counters.has_value() && lookup.ReadsValueOf(counters->value_bytes)) view->Get(key);
     });
   }
+  return true;
+}
+
+std::function<void()> StateMachine::ReadRangeAhead(const RangeLookup& lookup) {
+  const auto ahead = std::make_shared<HeadsAhead>(HeadsAhead{.range = lookup.range});
+  ranges_ahead_.push_back(ahead);
+  const std::shared_ptr<const Store::Snapshot> snapshot = store_->TakeSnapshot();
+  return [ahead, snapshot, keys_max = lookup.keys_max] { ahead->Read(*snapshot, keys_max); };
 }
 
 bool StateMachine::IsInMemory(const Lookup& lookup) {
   std::optional<KeyCounters> counters;
   if (!newest_->CountersFromMemory(lookup.key, counters)) return false;
-  if (!counters.has_value() || lookup.value_bytes != counters->value_bytes) return true;
+  if (!counters.has_value() || !lookup.ReadsValueOf(counters->value_bytes)) return true;
   std::optional<KeyRecord> record;
   return newest_->RecordFromMemory(lookup.key, record);
 }
 
 void StateMachine::Apply(std::span<const paxos::SlotCommands> slots, std::vector<paxos::CommandAnswer>* answers) {
+  if (!ranges_ahead_.empty() && ++range_slots_ == kRangeSlotsMax) {
+    range_slots_ = 0;
+    BeginCheckpoint();
+  }
   Overlay overlay(*store_, *newest_, state_.digest);
+  overlay.SetAhead(std::exchange(ranges_ahead_, {}));
   last_bytes_ = 0;
   for (const paxos::SlotCommands& slot : slots) {
     CHECK_EQ(slot.slot, state_.applied.Next());
@@ -280,17 +300,8 @@ void StateMachine::Stamp(v1::CommandResult& result) const {
 }
 
 void StateMachine::ExecuteOnKeys(v1::Command& command, Overlay& overlay, v1::CommandResult& result) {
-  if (!CheckCommand(command).ok()) {
-    result.set_refusal(v1::CommandResult::REFUSAL_LIMIT);
-  } else if (command.guard() != 0) {
-    result.set_refusal(v1::CommandResult::REFUSAL_GUARD);
-  } else if (command.has_put()) {
-    Put(*command.mutable_put(), overlay, result);
-  } else if (command.has_delete_()) {
-    Delete(command.delete_(), overlay, result);
-  } else {
-    CompareAndSwap(*command.mutable_compare_and_swap(), overlay, result);
-  }
+  if (!CheckCommand(command).ok()) return result.set_refusal(v1::CommandResult::REFUSAL_LIMIT);
+  KeyOperations(overlay, state_.revision, result).Execute(command);
 }
 
 void StateMachine::Compact(const v1::CompactOperation& compact, v1::CommandResult& result) {
@@ -365,51 +376,6 @@ void StateMachine::Settle(const v1::Command& command, Overlay& overlay, v1::Comm
   settled.set_refusal(v1::CommandResult::REFUSAL_SETTLED);
   Stamp(settled);
   sessions_.Settle(command.session(), command.number(), settled.SerializeAsString(), overlay);
-}
-
-// ---- Keys ----
-
-void StateMachine::Put(v1::PutOperation& put, Overlay& overlay, v1::CommandResult& result) {
-  Find(put.key(), put.return_previous(), overlay, result);
-  Set(put.key(), std::move(*put.mutable_value()), overlay, result);
-}
-
-void StateMachine::Delete(const v1::DeleteOperation& del, Overlay& overlay, v1::CommandResult& result) {
-  Find(del.key(), del.return_previous(), overlay, result);
-  if (!result.found()) return;  // Nothing changes, so it takes no revision.
-  result.set_changed(true);
-  ++state_.revision;
-  overlay.Change(del.key(), {.counters = {.modified = {.main = state_.revision}}, .deleted = true});
-}
-
-void StateMachine::CompareAndSwap(v1::CompareAndSwapOperation& swap, Overlay& overlay, v1::CommandResult& result) {
-  Find(swap.key(), /*tells=*/true, overlay, result);
-  if (IsAsExpected(swap, overlay)) Set(swap.key(), std::move(*swap.mutable_value()), overlay, result);
-}
-
-void StateMachine::Find(const std::string& key, bool tells, Overlay& overlay, v1::CommandResult& result) {
-  const std::optional<KeyCounters>& head = overlay.CountersOf(key);
-  if (!head.has_value()) return;
-  result.set_found(true);
-  CHECK_EQ(head->modified.sub, 0u) << "a result has no room for it";
-  if (!tells) return;
-  result.set_previous_revision(head->modified.main);
-  result.set_previous_value_bytes(head->value_bytes);
-}
-
-void StateMachine::Set(const std::string& key, std::string value, Overlay& overlay, v1::CommandResult& result) {
-  ++state_.revision;
-  KeyCounters counters{.create_revision = state_.revision,
-                       .modified = {.main = state_.revision},
-                       .version = 1,
-                       .value_bytes = static_cast<uint32_t>(value.size())};
-  if (const std::optional<KeyCounters>& before = overlay.CountersOf(key)) {
-    counters.create_revision = before->create_revision;
-    counters.version = before->version + 1;
-  }
-  result.set_changed(true);
-  result.set_version(counters.version);
-  overlay.Change(key, {.counters = counters, .value = std::move(value)});
 }
 
 }  // namespace decree::kv

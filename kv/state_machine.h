@@ -27,6 +27,7 @@
 #include "kv/keys/key_record.h"
 #include "kv/keys/newest_records.h"
 #include "kv/keys/overlay.h"
+#include "kv/operations/needs.h"
 #include "kv/sessions/sessions.h"
 #include "kv/store/store.h"
 #include "kv/store/store_home.h"
@@ -55,7 +56,7 @@ class StateMachine final : public paxos::StateMachine {
   paxos::LogTime log_time() const override { return state_.log_time; }
   uint64_t digest() const override { return state_.digest; }
   Duration Pause() const override { return store_->PauseAfter(last_bytes_); }
-  void ReadAhead(const paxos::SlotCommands& slot, std::vector<std::function<void()>>& reads) override;
+  bool ReadAhead(const paxos::SlotCommands& slot, std::vector<std::function<void()>>& reads) override;
   void Apply(std::span<const paxos::SlotCommands> slots, std::vector<paxos::CommandAnswer>* answers) override;
   std::shared_ptr<const paxos::SnapshotReader> TakeSnapshot() override;
   std::unique_ptr<paxos::SnapshotWriter> ReceiveSnapshot(paxos::Slot slot, uint64_t bytes) override;
@@ -121,6 +122,7 @@ class StateMachine final : public paxos::StateMachine {
   StateMachine(StateMachine&&) = default;
   StateMachine& operator=(StateMachine&&) = default;
 
+  std::function<void()> ReadRangeAhead(const RangeLookup& lookup);
   bool IsInMemory(const Lookup& lookup);
   v1::CommandResult Execute(std::string_view bytes, const Position& position, Overlay& overlay);
   void ExecuteInSession(v1::Command& command, Overlay& overlay, v1::CommandResult& result);
@@ -132,12 +134,6 @@ class StateMachine final : public paxos::StateMachine {
   void ExecuteOnKeys(v1::Command& command, Overlay& overlay, v1::CommandResult& result);
   void Stamp(v1::CommandResult& result) const;
   std::string StoredAnswer(uint64_t session, uint64_t number) const;
-  void Put(v1::PutOperation& put, Overlay& overlay, v1::CommandResult& result);
-  void Delete(const v1::DeleteOperation& del, Overlay& overlay, v1::CommandResult& result);
-  void CompareAndSwap(v1::CompareAndSwapOperation& swap, Overlay& overlay, v1::CommandResult& result);
-  // Sets in `result` whether the key exists, and its record if the operation asks for it.
-  void Find(const std::string& key, bool tells, Overlay& overlay, v1::CommandResult& result);
-  void Set(const std::string& key, std::string value, Overlay& overlay, v1::CommandResult& result);
   void Flush(Overlay& overlay);
 
   // None of these is constant: a whole state can be replaced.
@@ -152,8 +148,10 @@ class StateMachine final : public paxos::StateMachine {
   std::shared_ptr<Compaction> compaction_;
   Sessions sessions_;
   std::unique_ptr<NewestRecords> newest_;
-  std::shared_ptr<const View> view_;  // null after an `Apply` until it is needed
-  size_t last_bytes_ = 0;             // that the last `Apply` has written
+  std::shared_ptr<const View> view_;   // null after an `Apply` until it is needed
+  size_t last_bytes_ = 0;              // that the last `Apply` has written
+  Overlay::RangesAhead ranges_ahead_;  // for the next `Apply`
+  size_t range_slots_ = 0;             // slots with ranges, since the last checkpoint that they have caused
 };
 
 }  // namespace decree::kv

@@ -28,8 +28,8 @@ std::optional<KeyRecord> View::Get(std::string_view key) const {
   return ReadChange(*snapshot_, key, counters->modified);
 }
 
-StatusOr<std::optional<std::string>> View::Scan(const KeyRange& range, uint64_t revision,
-                                                const RangeVisitor& visit) const {
+StatusOr<std::optional<std::string>> View::Scan(const KeyRange& range, uint64_t revision, const RangeVisitor& visit,
+                                                const ScanOptions& options) const {
   if (revision > state_.revision) {
     return absl::OutOfRangeError(StrCat("revision ", revision, " is not made yet; the newest is ", state_.revision));
   }
@@ -37,7 +37,23 @@ StatusOr<std::optional<std::string>> View::Scan(const KeyRange& range, uint64_t 
     return absl::OutOfRangeError(
         StrCat("revision ", revision, " was compacted; the oldest that can be read is ", state_.oldest));
   }
-  return ScanRange(*snapshot_, range, revision, visit);
+  return ScanRange(*snapshot_, range, revision == state_.revision ? kNewestRevision : revision, visit, options);
+}
+
+KeyRecord View::RecordWith(std::string_view key, const KeyCounters& counters) const {
+  return ReadChange(*snapshot_, key, counters.modified);
+}
+
+std::optional<std::vector<v1::KeyValue>> View::DeletedBy(uint64_t revision, uint32_t keys) const {
+  std::vector<v1::KeyValue> records;
+  VisitChanges({.main = revision}, [&](const KeyChange& deletion) {
+    if (deletion.record.counters.modified.main != revision) return false;
+    const std::optional<std::string> before = snapshot_->GetUncached(ChangeKey(deletion.record.previous));
+    if (before.has_value()) records.push_back(ToKeyValue(deletion.key, RequireChangeOf(deletion.key, *before)));
+    return before.has_value();
+  });
+  if (records.size() != keys) return std::nullopt;
+  return records;
 }
 
 void View::VisitChanges(Revision from, const std::function<bool(const KeyChange&)>& visit) const {

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "decree/v1/kv.pb.h"
 #include "kv/history/range_scan.h"
@@ -32,7 +33,12 @@ class View {
   std::optional<KeyRecord> Get(std::string_view key) const;
   // Scans like `ScanRange` (range_scan.h). kOutOfRange if the revision does not exist yet, or
   // not any more.
-  StatusOr<std::optional<std::string>> Scan(const KeyRange& range, uint64_t revision, const RangeVisitor& visit) const;
+  StatusOr<std::optional<std::string>> Scan(const KeyRange& range, uint64_t revision, const RangeVisitor& visit,
+                                            const ScanOptions& options = {}) const;
+  // The record that a scan has found with these counters, with its value.
+  KeyRecord RecordWith(std::string_view key, const KeyCounters& counters) const;
+  // What the keys held that this revision has deleted, so many of them. Nothing if a compaction has removed any of it.
+  std::optional<std::vector<v1::KeyValue>> DeletedBy(uint64_t revision, uint32_t keys) const;
   // Visits all changes that there are, from this revision on and in their order, until `visit` returns false.
   void VisitChanges(Revision from, const std::function<bool(const KeyChange&)>& visit) const;
 

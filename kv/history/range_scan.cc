@@ -21,48 +21,57 @@ class ChangeSource {
 
 class RangeScan {
  public:
-  RangeScan(const Store::Snapshot& snapshot, const KeyRange& range, uint64_t revision)
-      : range_(range),
-        revision_(revision),
-        changes_(snapshot),
-        heads_(snapshot.NewCursor()),
-        signposts_(snapshot.NewCursor()) {
-    heads_.Seek(HeadKey(range.first));
-    signposts_.Seek(SignpostKey(range.first, {}));
+  RangeScan(const Store::Snapshot& snapshot, const KeyRange& range, uint64_t revision, const ScanOptions& options)
+      : range_(range), revision_(revision), options_(options), changes_(snapshot), heads_(snapshot.NewCursor()) {
+    if (revision != kNewestRevision) signposts_ = snapshot.NewCursor();
+    if (options.is_reverse) {
+      heads_.SeekBefore(range.end.empty() ? HeadsEnd() : HeadKey(range.end));
+      if (signposts_) signposts_->SeekBefore(range.end.empty() ? SignpostsEnd() : SignpostKey(range.end, {}));
+    } else {
+      heads_.Seek(HeadKey(range.first));
+      if (signposts_) signposts_->Seek(SignpostKey(range.first, {}));
+    }
   }
 
   std::optional<std::string> Run(const RangeVisitor& visit) {
-    for (;; ++steps_) {
-      FindNext();
-      if (!key_.has_value()) return std::nullopt;
-      if (steps_ >= kStepsMax) return key_;
-      if (const std::optional<KeyRecord> record = RecordThen(); record.has_value() && !visit(*key_, *record)) {
-        return key_;
-      }
+    for (std::string passed = range_.end; FindNext(); ++steps_) {
+      if (steps_ >= kStepsMax || !Visit(visit)) return options_.is_reverse ? passed : key_;
       Pass();
+      passed.swap(key_);
     }
+    return std::nullopt;
   }
 
  private:
-  // Finds the lowest key among heads and signposts.
-  void FindNext() {
-    key_.reset();
-    has_head_ = heads_.valid() && heads_.key() < heads_end_;
+  static bool IsAt(Kind kind, const Store::Cursor& cursor) { return cursor.valid() && KindOf(cursor.key()) == kind; }
+
+  // Finds the next key among heads and signposts. False if the range has none.
+  bool FindNext() {
+    has_head_ = IsAt(Kind::kHead, heads_);
     if (has_head_) key_ = KeyOfHead(heads_.key());
-    has_signpost_ = signposts_.valid() && signposts_.key() < signposts_end_;
+    has_signpost_ = signposts_.has_value() && IsAt(Kind::kSignpost, *signposts_);
     if (has_signpost_) {
-      std::string key = KeyOfSignpost(signposts_.key());
-      has_head_ = has_head_ && *key_ <= key;
-      has_signpost_ = !has_head_ || *key_ == key;
+      std::string key = KeyOfSignpost(signposts_->key());
+      has_head_ = has_head_ && (options_.is_reverse ? key_ >= key : key_ <= key);
+      has_signpost_ = !has_head_ || key_ == key;
       if (has_signpost_) key_ = std::move(key);
     }
-    if (key_.has_value() && !range_.end.empty() && *key_ >= range_.end) key_.reset();
+    return (has_head_ || has_signpost_) && range_.Contains(key_);
+  }
+
+  // False if the visitor has had enough.
+  bool Visit(const RangeVisitor& visit) {
+    std::optional<KeyRecord> record = RecordThen();
+    return !record.has_value() || visit(key_, *std::move(record));
   }
 
   // The key's record at the revision. Moves among the key's signposts.
   std::optional<KeyRecord> RecordThen() {
-    for (std::optional<Revision> at = ChainBegin(); at.has_value(); ++steps_) {
-      KeyRecord record = ReadChange(changes_, *key_, *at);
+    std::optional<KeyCounters> head;
+    if (has_head_) head = RequireKeyCounters(heads_.value());
+    if (IsUnchanged(head) && !options_.needs_value(*head)) return KeyRecord{.counters = *head};
+    for (std::optional<Revision> at = ChainBegin(head); at.has_value(); ++steps_) {
+      KeyRecord record = ReadChange(changes_, key_, *at);
       steps_ += record.value.size() / kStepBytes;
       if (at->main <= revision_) return record.deleted ? std::nullopt : std::optional(std::move(record));
       CHECK(record.previous < *at) << "the chain of changes leads back to revision " << at->main;
@@ -73,38 +82,40 @@ class RangeScan {
   }
 
   // The change from which to follow the chain back; nothing if the key did not exist.
-  std::optional<Revision> ChainBegin() {
-    std::optional<KeyCounters> head;
-    if (has_head_) {
-      head = RequireKeyCounters(heads_.value());
-      if (head->modified.main <= revision_) return head->modified;
-    }
+  std::optional<Revision> ChainBegin(const std::optional<KeyCounters>& head) {
+    if (IsUnchanged(head)) return head->modified;
     if (has_signpost_) {
-      signposts_.Seek(SignpostKey(*key_, {.main = revision_, .sub = Revision::kLastSub}));
-      if (signposts_.valid() && signposts_.key() < SignpostsEnd(*key_)) {
-        return RevisionOfSignpost(signposts_.key());
-      }
+      signposts_->Seek(SignpostKey(key_, {.main = revision_, .sub = Revision::kLastSub}));
+      if (signposts_->valid() && signposts_->key() < SignpostsEnd(key_)) return RevisionOfSignpost(signposts_->key());
     }
     if (!head.has_value() || head->create_revision > revision_) return std::nullopt;
     return head->modified;
   }
 
+  bool IsUnchanged(const std::optional<KeyCounters>& head) const {
+    return head.has_value() && head->modified.main <= revision_;
+  }
+
   void Pass() {
-    if (has_head_) heads_.Next();
-    if (has_signpost_) signposts_.Seek(SignpostsEnd(*key_));
+    if (options_.is_reverse) {
+      if (has_head_) heads_.Previous();
+      if (has_signpost_) signposts_->SeekBefore(SignpostKey(key_, {}));
+    } else {
+      if (has_head_) heads_.Next();
+      if (has_signpost_) signposts_->Seek(SignpostsEnd(key_));
+    }
   }
 
   const KeyRange& range_;
   const uint64_t revision_;
+  const ScanOptions& options_;
   const ChangeSource changes_;
-  const std::string heads_end_ = HeadsEnd();
-  const std::string signposts_end_ = SignpostsEnd();
   Store::Cursor heads_;
-  Store::Cursor signposts_;
+  std::optional<Store::Cursor> signposts_;  // for older revisions
   size_t steps_ = 0;
 
   // The current key, and whether it has a head and signposts.
-  std::optional<std::string> key_;
+  std::string key_;
   bool has_head_ = false;
   bool has_signpost_ = false;
 };
@@ -112,8 +123,8 @@ class RangeScan {
 }  // namespace
 
 std::optional<std::string> ScanRange(const Store::Snapshot& snapshot, const KeyRange& range, uint64_t revision,
-                                     const RangeVisitor& visit) {
-  return RangeScan(snapshot, range, revision).Run(visit);
+                                     const RangeVisitor& visit, const ScanOptions& options) {
+  return RangeScan(snapshot, range, revision, options).Run(visit);
 }
 
 }  // namespace decree::kv

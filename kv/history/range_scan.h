@@ -12,26 +12,31 @@
 #include <string>
 #include <string_view>
 
+#include "kv/key_range.h"
 #include "kv/keys/key_record.h"
 #include "kv/store/store.h"
 
 namespace decree::kv {
 
-struct KeyRange {
-  std::string first;  // the first key, inclusive
-  std::string end;    // the end, exclusive; empty means no end
+struct ScanOptions {
+  bool is_reverse = false;
+  // Whether the visitor needs the value of a key with these counters. If not, its record may come without.
+  std::function<bool(const KeyCounters&)> needs_value = [](const KeyCounters&) { return true; };
 };
+
+// Stands for the snapshot's own revision, which is read faster: heads tell all.
+inline constexpr uint64_t kNewestRevision = UINT64_MAX;
 
 // The most steps of one scan, which bounds its time. Keys that did not exist at the revision count too, and so do later
 // changes that have to be passed, a large value as one step for each 4 KiB.
 inline constexpr size_t kStepsMax = 20'000;
 
 // Receives a key and its record. Returns false to stop; that key then counts as not visited.
-using RangeVisitor = std::function<bool(std::string_view key, const KeyRecord& record)>;
+using RangeVisitor = std::function<bool(std::string_view key, KeyRecord record)>;
 
-// Visits the keys of the range that existed at `revision`, in order. Returns the key from which to continue, or nothing
-// at the end of the range.
+// Visits the keys of the range that existed at `revision`, in order. Returns the `first` of what is left of the range,
+// or in reverse its `end`; nothing if nothing is left.
 std::optional<std::string> ScanRange(const Store::Snapshot& snapshot, const KeyRange& range, uint64_t revision,
-                                     const RangeVisitor& visit);
+                                     const RangeVisitor& visit, const ScanOptions& options);
 
 }  // namespace decree::kv

@@ -1,5 +1,7 @@
 #include "kv/keys/overlay.h"
 
+#include <algorithm>
+#include <map>
 #include <utility>
 
 #include <glog/logging.h>
@@ -7,6 +9,7 @@
 #include "kv/keys/change_records.h"
 #include "kv/keys/key_codec.h"
 #include "paxos/base/checksum.h"
+#include "paxos/base/planted_bug.h"
 
 namespace decree::kv {
 
@@ -57,6 +60,33 @@ void Overlay::Remove(const std::string& key) {
   Digest(key);
 }
 
+// ---- Ranges ----
+
+void Overlay::VisitRange(const KeyRange& range, const std::function<bool(Head)>& visit) const {
+  std::map<std::string_view, std::optional<KeyCounters>> changed;
+  for (const auto& [key, seen] : keys_) {
+    if (IsPlanted(PlantedBug::kRangeMissesBatch) && seen.counters.has_value()) continue;
+    if (seen.is_changed && range.Contains(key)) changed.emplace(key, seen.counters);
+  }
+  const HeadsAhead nothing{.range = range};
+  const auto ahead = std::ranges::find_if(ahead_, [&](const auto& read) { return read->range == range; });
+  HeadCursor cursor(store_, ahead == ahead_.end() ? nothing : **ahead);
+  std::optional<Head> stored = cursor.Next();
+  for (const auto& [key, counters] : changed) {
+    for (; stored.has_value() && stored->key <= key; stored = cursor.Next()) {
+      if (stored->key != key && !visit(*std::move(stored))) return;
+    }
+    if (counters.has_value() && !visit({.key = std::string(key), .counters = *counters})) return;
+  }
+  while (stored.has_value() && visit(*std::move(stored))) stored = cursor.Next();
+}
+
+void Overlay::DeleteVisited(const Head& head, Revision revision) {
+  const Seen& seen = keys_.try_emplace(head.key, Seen{.counters = head.counters}).first->second;
+  CHECK(seen.counters == head.counters) << "a key has changed since it was visited";
+  Change(head.key, {.counters = {.modified = revision}, .deleted = true});
+}
+
 // ---- Sessions ----
 
 void Overlay::PutAnswers(uint64_t session, uint64_t first_number, const std::string& block) {
@@ -103,6 +133,7 @@ void Overlay::Flush() {
     if (seen.is_changed) newest_.Set(key, seen.counters);
   }
   keys_.clear();
+  ahead_.clear();
   answers_.clear();
 }
 

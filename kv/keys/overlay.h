@@ -5,14 +5,19 @@
 // Everything written is folded into the running digest, so replicas with equal digests have made the same changes.
 
 #include <cstdint>
+#include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include <leveldb/write_batch.h>
 
 #include "absl/container/node_hash_map.h"
 
+#include "kv/keys/head_cursor.h"
 #include "kv/keys/key_record.h"
 #include "kv/keys/newest_records.h"
 #include "kv/store/store.h"
@@ -30,6 +35,17 @@ class Overlay {
   const std::optional<KeyRecord>& RecordOf(const std::string& key);
   // Adds a change of the key, and links it to the previous one. A change that is `deleted` removes the key.
   void Change(const std::string& key, KeyRecord record);
+
+  // ---- Ranges ----
+
+  // Visits the keys of the range in order, those of the store merged with the batch's changes, until `visit` returns
+  // false.
+  void VisitRange(const KeyRange& range, const std::function<bool(Head)>& visit) const;
+  // Deletes a key that was just visited, without looking it up again.
+  void DeleteVisited(const Head& head, Revision revision);
+  // Hands over what was read ahead from the store as it is now.
+  using RangesAhead = std::vector<std::shared_ptr<const HeadsAhead>>;
+  void SetAhead(RangesAhead ahead) { ahead_ = std::move(ahead); }
 
   // ---- Sessions (sessions.h) ----
 
@@ -72,6 +88,7 @@ class Overlay {
   leveldb::WriteBatch batch_;
   size_t bytes_ = 0;
   uint64_t digest_;
+  RangesAhead ahead_;
   absl::node_hash_map<std::string, Seen> keys_;
   absl::node_hash_map<std::string, std::string> answers_;  // blocks added in this batch
 };

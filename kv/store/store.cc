@@ -110,6 +110,18 @@ void Store::Cursor::Seek(std::string_view key) {
   Require(iterator_->status(), database_->path, "read");
 }
 
+void Store::Cursor::SeekBefore(std::string_view key) {
+  Seek(key);
+  if (valid()) return Previous();
+  iterator_->SeekToLast();
+  Require(iterator_->status(), database_->path, "read");
+}
+
+void Store::Cursor::Previous() {
+  iterator_->Prev();
+  Require(iterator_->status(), database_->path, "read");
+}
+
 void Store::Cursor::Next() {
   iterator_->Next();
   Require(iterator_->status(), database_->path, "read");

@@ -60,8 +60,11 @@ class Store : public std::enable_shared_from_this<Store> {
    public:
     // Moves to the first key that is not below `key`.
     void Seek(std::string_view key);
+    // Moves to the last key below `key`.
+    void SeekBefore(std::string_view key);
     void Next();
-    // False behind the last key. `key` and `value` are valid until the cursor moves.
+    void Previous();
+    // False beyond either end. `key` and `value` are valid until the cursor moves.
     bool valid() const { return iterator_->Valid(); }
     std::string_view key() const;
     std::string_view value() const;

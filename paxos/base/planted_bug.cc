@@ -35,6 +35,8 @@ constexpr std::array kNames = {
     std::pair{PlantedBug::kRemovedTooFar, "removed-too-far"},
     std::pair{PlantedBug::kLogNotCutOff, "log-not-cut-off"},
     std::pair{PlantedBug::kFetchedAgain, "fetched-again"},
+    std::pair{PlantedBug::kRangeMissesBatch, "range-misses-batch"},
+    std::pair{PlantedBug::kGuardAcceptsAnyHolder, "guard-accepts-any-holder"},
 };
 
 }  // namespace

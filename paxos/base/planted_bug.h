@@ -36,6 +36,8 @@ enum class PlantedBug {
   kLogNotCutOff,              // After an install the log still counts from where it was.
   kOldCopyVotes,              // A node on an old copy of its directory goes on.
   kRefusedValueIsProof,       // Any other value than the one known to be chosen halts a node.
+  kRangeMissesBatch,          // A range that is deleted lacks what its batch has written before.
+  kGuardAcceptsAnyHolder,     // A guard holds as long as its key exists, whoever has created it.
 };
 
 #ifdef DECREE_PLANTED_BUGS

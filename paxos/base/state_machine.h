@@ -96,7 +96,8 @@ class StateMachine {
   // wait. `Duration::max()`: there is no room now. It may change at any time.
   virtual Duration Pause() const { return Duration::zero(); }
   // Adds what other threads should do before this slot is applied, at once, so that `Apply` need not wait for the disk.
-  virtual void ReadAhead(const SlotCommands& /*slot*/, std::vector<std::function<void()>>& /*reads*/) {}
+  // All of it must have ended by then. False, and nothing is added: ask again when all slots before it are applied.
+  virtual bool ReadAhead(const SlotCommands& /*slot*/, std::vector<std::function<void()>>& /*reads*/) { return true; }
   // Applies slots in order, beginning with applied() + 1 and without gaps, and appends one answer for every command;
   // `answers` is null where nobody waits for them. The results depend on the state and the slots alone, not on how they
   // are grouped into calls. Bytes that are not a command of this state machine are answered with an error, the same on

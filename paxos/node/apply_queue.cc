@@ -50,13 +50,13 @@ bool ApplyQueue::HasRested() {
 
 bool ApplyQueue::IsNextReady(const SlotCommands& next) {
   if (next.slot <= ready_) return true;
-  state_machine_.ReadAhead(next, reads_);
+  if (!state_machine_.ReadAhead(next, reads_)) return false;
   if (reads_.empty()) return true;
   ready_ = next.slot;
   size_t bytes = 0;
   for (size_t i = 1; i < entries_.size() && reads_.size() < kReadsAtOnce && bytes < kBytesAtOnce; ++i) {
     const ChosenEntry& entry = entries_[i];
-    state_machine_.ReadAhead(CommandsOf(entry.slot, *entry.entry), reads_);
+    if (!state_machine_.ReadAhead(CommandsOf(entry.slot, *entry.entry), reads_)) break;
     ready_ = entry.slot;
     bytes += EntryBytes(*entry.entry);
   }

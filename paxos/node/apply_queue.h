@@ -45,7 +45,8 @@ class ApplyQueue {
 
  private:
   bool HasRested();
-  // Whether all that the next slot needs is in memory. Else it is being read, with what those behind it need.
+  // Whether all that the next slot needs is in memory. Else it is being read, with what those behind it need, or will
+  // be once the slots before it are applied.
   bool IsNextReady(const SlotCommands& next);
 
   StateMachine& state_machine_;

@@ -15,12 +15,13 @@ add_library(decree_cli STATIC
   line_format.cc
   members.cc
   progress.cc
-  range_reader.cc
   ranges.cc
   status.cc
   upgrade.cc
+  writes.cc
 )
 target_link_libraries(decree_cli PUBLIC decree::client decree::backup_files PRIVATE decree::kv_limits nlohmann_json::nlohmann_json)
 
-add_executable(decree decree_main.cc)
+add_executable(decree decree_main.cc syntax/arguments.cc syntax/cluster_commands.cc syntax/file_commands.cc
+  syntax/key_commands.cc)
 target_link_libraries(decree PRIVATE decree_cli decree::options)

@@ -22,12 +22,6 @@ using nlohmann::json;
 
 void Print(const json& object) { PrintJson(std::cout, object); }
 
-// Prints exactly these bytes. On a terminal a line end follows, so that the prompt stands on its own line.
-void PrintValue(const std::string& value) {
-  std::cout.write(value.data(), static_cast<std::streamsize>(value.size()));
-  if (isatty(STDOUT_FILENO) != 0) std::cout << '\n';
-}
-
 const char* NameOf(v1::ReadMode read) { return read == v1::READ_MODE_STALE ? "stale" : "linearizable"; }
 
 std::future<StatusOr<v1::GetResponse>> StartGet(Client& client, const std::string& key, v1::ReadMode read) {
@@ -83,23 +77,6 @@ StateText TextOf(v1::OutcomeResponse::State state) {
   }
 }
 
-int DeleteOne(Client& client, const Output& output, const std::string& key, bool is_named) {
-  const StatusOr<v1::DeleteResponse> response = client.Delete(key);
-  if (!response.ok()) return Fail(output, response.status());
-  if (output.json) {
-    json object = ToJson(response->header());
-    object["deleted"] = response->deleted();
-    if (is_named) SetBytes(object, "key", key);
-    Print(object);
-  } else if (response->deleted()) {
-    std::cout << "deleted " << (is_named ? Escape(key) + " " : "") << "at revision " << response->header().revision()
-              << '\n';
-  } else {
-    std::cerr << "decree: no such key" << (is_named ? ": " + Escape(key) : "") << '\n';
-  }
-  return response->deleted() ? kDone : kNoSuchKey;
-}
-
 // Where the leader is asked: at its endpoint, if it has one here, or else where the others say that it is. They are
 // asked in turn, for one that stands still would keep all waiting.
 std::vector<std::string> LeadersAddress(Client& client) {
@@ -114,6 +91,14 @@ std::vector<std::string> LeadersAddress(Client& client) {
     }
   }
   return told;
+}
+
+void AddReason(const v1::ErrorDetail& detail, json& object) {
+  if (detail.reason() == v1::ErrorDetail::REASON_UNSPECIFIED) return;
+  object["reason"] = v1::ErrorDetail::Reason_Name(detail.reason());
+  if (detail.reason() == v1::ErrorDetail::REASON_OUT_OF_BOUNDS) object["current"] = detail.current_number();
+  if (detail.reason() == v1::ErrorDetail::REASON_GUARD)
+    object["create_revision"] = detail.guard_key().create_revision();
 }
 
 }  // namespace
@@ -145,6 +130,7 @@ int Fail(const Output& output, const decree::Status& status) {
     if (detail.retry_after_ms() != 0) object["retry_after_ms"] = detail.retry_after_ms();
     if (detail.number() != 0) object["session"] = detail.session();
     if (detail.number() != 0) object["number"] = detail.number();
+    AddReason(detail, object);
     PrintJson(std::cerr, object);
   } else {
     std::cerr << "decree: " << status.message() << '\n';
@@ -153,21 +139,14 @@ int Fail(const Output& output, const decree::Status& status) {
                 << '\n';
     }
   }
+  if (IsUnmetCondition(detail.reason())) return kRefused;
   // What no retry and no other state of the cluster would change.
   return absl::IsInvalidArgument(status) ? kWrongUsage : kFailed;
 }
 
-int Put(Client& client, const Output& output, const std::string& key, std::string value) {
-  const StatusOr<v1::PutResponse> response = client.Put(key, std::move(value));
-  if (!response.ok()) return Fail(output, response.status());
-  if (output.json) {
-    json object = ToJson(response->header());
-    object["version"] = response->version();
-    Print(object);
-  } else {
-    std::cout << "revision " << response->header().revision() << ", version " << response->version() << '\n';
-  }
-  return kDone;
+void PrintValue(const std::string& value) {
+  std::cout.write(value.data(), static_cast<std::streamsize>(value.size()));
+  if (isatty(STDOUT_FILENO) != 0) std::cout << '\n';
 }
 
 int Get(Client& client, const Output& output, const std::vector<std::string>& keys, v1::ReadMode read) {
@@ -188,43 +167,6 @@ int Get(Client& client, const Output& output, const std::vector<std::string>& ke
   return code;
 }
 
-int Delete(Client& client, const Output& output, const std::vector<std::string>& keys) {
-  int code = kDone;
-  for (const std::string& key : keys) {
-    const int deleted = DeleteOne(client, output, key, keys.size() > 1);
-    if (deleted == kNoSuchKey) code = kNoSuchKey;
-    if (deleted != kDone && deleted != kNoSuchKey) return deleted;
-  }
-  return code;
-}
-
-int CompareAndSwap(Client& client, const Output& output, v1::CompareAndSwapRequest request) {
-  const StatusOr<v1::CompareAndSwapResponse> response = client.CompareAndSwap(std::move(request));
-  if (!response.ok()) return Fail(output, response.status());
-  if (output.json) {
-    json object = ToJson(response->header());
-    object["swapped"] = response->swapped();
-    if (response->swapped()) object["version"] = response->version();
-    // Before it, that is.
-    if (response->has_current()) object[response->swapped() ? "previous" : "current"] = ToJson(response->current());
-    if (response->current_omitted()) object["current_omitted"] = true;
-    Print(object);
-  } else if (response->swapped()) {
-    std::cout << "swapped: revision " << response->header().revision() << ", version " << response->version() << '\n';
-  } else if (response->has_current()) {
-    const v1::KeyValue& current = response->current();
-    std::cerr << "decree: refused, the key is not as expected: version " << current.version() << ", mod revision "
-              << current.mod_revision() << ", value:\n";
-    PrintValue(current.value());
-  } else if (response->current_omitted()) {
-    std::cerr << "decree: refused, the key is not as expected; what it holds is not told, for the node had no room "
-                 "for the answer; read the key\n";
-  } else {
-    std::cerr << "decree: refused, there is no such key\n";
-  }
-  return response->swapped() ? kDone : kSwapRefused;
-}
-
 int Outcome(Client& client, const Output& output, uint64_t session, uint64_t number, bool settle) {
   const StatusOr<v1::OutcomeResponse> response = client.Outcome(session, number, settle);
   if (!response.ok()) return Fail(output, response.status());
@@ -236,6 +178,9 @@ int Outcome(Client& client, const Output& output, uint64_t session, uint64_t num
     if (response->has_answer()) {
       object["answer"] = {
           {"revision", answer.revision()}, {"changed", answer.changed()}, {"version", answer.version()}};
+      if (answer.has_old_number()) object["answer"]["old"] = answer.old_number();
+      if (answer.has_new_number()) object["answer"]["new"] = answer.new_number();
+      if (answer.deleted() > 0) object["answer"]["deleted"] = answer.deleted();
       if (answer.has_previous()) object["answer"]["previous"] = ToJson(answer.previous());
       if (answer.previous_omitted()) object["answer"]["previous_omitted"] = true;
     }

@@ -18,7 +18,7 @@ enum ExitCode {
   kWrongUsage = 2,
   kNoSuchKey = 3,
   kImpaired = 3,
-  kSwapRefused = 4,
+  kRefused = 4,
   kInterrupted = 128
 };
 
@@ -31,12 +31,8 @@ StatusOr<std::string> ReadValue(const std::string& argument);
 // An error if standard input ended because it could not be read.
 decree::Status CheckStandardInput();
 
-int Put(Client& client, const Output& output, const std::string& key, std::string value);
 // Prints the bare value of a single key, or a line for each of several, as `import` takes them (line_format.h).
 int Get(Client& client, const Output& output, const std::vector<std::string>& keys, v1::ReadMode read);
-// Goes on where there is no such key, and ends with kNoSuchKey then.
-int Delete(Client& client, const Output& output, const std::vector<std::string>& keys);
-int CompareAndSwap(Client& client, const Output& output, v1::CompareAndSwapRequest request);
 // Lets go of all revisions below this one; 0 means the newest that there is.
 int Compact(Client& client, const Output& output, uint64_t revision);
 // Prints what became of a write that failed. With `settle`, a write that was not carried out yet never will be.
@@ -44,6 +40,8 @@ int Outcome(Client& client, const Output& output, uint64_t session, uint64_t num
 // Makes the leader hand over to `heir`; 0 means the most advanced other node.
 int TransferLeadership(Client& client, const Output& output, uint32_t heir);
 
+// Prints exactly these bytes. On a terminal a line end follows, so that the prompt stands on its own line.
+void PrintValue(const std::string& value);
 // Prints the error and returns its exit code.
 int Fail(const Output& output, const decree::Status& status);
 

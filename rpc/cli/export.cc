@@ -5,12 +5,13 @@
 #include <optional>
 #include <utility>
 
+#include "kv/key_range.h"
 #include "rpc/backup/part_file.h"
 #include "rpc/cli/export_file.h"
 #include "rpc/cli/json_output.h"
 #include "rpc/cli/line_format.h"
 #include "rpc/cli/progress.h"
-#include "rpc/cli/range_reader.h"
+#include "rpc/client/range_reader.h"
 
 namespace decree::rpc::cli {
 namespace {
@@ -30,7 +31,10 @@ class Exporter {
  public:
   Exporter(Client& client, const ExportRequest& request) : client_(client), request_(request) {
     header_.prefix = request.prefix;
-    range_ = RangeOf(request.prefix, request.revision, request.read);
+    range_.set_first(request.prefix);
+    range_.set_end(kv::PrefixEnd(request.prefix));
+    range_.set_revision(request.revision);
+    range_.set_read(request.read);
   }
 
   decree::Status Run() {

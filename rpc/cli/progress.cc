@@ -30,8 +30,8 @@ void Progress::Update(uint64_t count, uint64_t bytes, bool is_last) {
   drawn_at_ = now;
   was_drawn_ = true;
   if (bytes_total_ == 0) {
-    std::fprintf(stderr, "\r%llu %s, %llu MiB", static_cast<unsigned long long>(count), what_,
-                 static_cast<unsigned long long>(bytes >> 20));
+    std::fprintf(stderr, "\r%llu %s", static_cast<unsigned long long>(count), what_);
+    if (bytes > 0) std::fprintf(stderr, ", %llu MiB", static_cast<unsigned long long>(bytes >> 20));
   } else {
     const uint64_t part = std::min(bytes, bytes_total_);
     const size_t full = kBarWidth * part / bytes_total_;

@@ -3,17 +3,17 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <atomic>
 #include <iostream>
 #include <optional>
 #include <utility>
 
-#include "rpc/cli/flight.h"
+#include "kv/key_range.h"
 #include "rpc/cli/interruption.h"
 #include "rpc/cli/json_output.h"
 #include "rpc/cli/line_format.h"
 #include "rpc/cli/progress.h"
-#include "rpc/cli/range_reader.h"
+#include "rpc/client/range_reader.h"
+#include "rpc/range_pages.h"
 
 namespace decree::rpc::cli {
 namespace {
@@ -36,122 +36,163 @@ void PrintKeyAndValue(const Output& output, const v1::KeyValue& kv) {
   }
 }
 
-// Calls `take` with each key, until it returns false. Returns the revision that was read.
-template <typename Take>
-StatusOr<uint64_t> ForEach(Client& client, v1::RangeRequest range, const Take& take) {
-  RangeReader reader(client, std::move(range));
+struct Count {
+  uint64_t keys = 0;
   uint64_t revision = 0;
-  while (true) {
-    ASSIGN_OR_RETURN(const std::optional<v1::RangeResponse> page, reader.Next());
-    if (!page.has_value()) return revision;
-    revision = page->revision();
-    for (const v1::KeyValue& kv : page->kvs()) {
-      if (!take(kv)) return revision;
-    }
+};
+
+// In parts, so that no request takes longer than it may, however many keys there are.
+StatusOr<Count> CountKeys(Client& client, v1::RangeRequest range) {
+  constexpr uint64_t kPartKeys = 500'000;
+  const uint64_t limit = kv::LimitOf(range.limit(), SIZE_MAX);
+  range.set_count_only(true);
+  for (Count count;;) {
+    range.set_limit(static_cast<uint32_t>(std::min(kPartKeys, limit - count.keys)));
+    ASSIGN_OR_RETURN(const v1::RangeResponse part, client.Range(range));
+    count = {.keys = count.keys + part.count(), .revision = part.revision()};
+    if (count.keys >= limit || !ContinueAfter(part, range)) return count;
   }
 }
 
-// ---- Deleting ----
-
-// Asks on the terminal. Returns the revision at which there were as many keys as were confirmed.
-StatusOr<uint64_t> Confirm(Client& client, const std::string& prefix) {
-  if (isatty(STDIN_FILENO) == 0) {
-    return absl::FailedPreconditionError("this may delete many keys, and nobody is there to be asked; add --yes");
-  }
-  uint64_t keys = 0;
-  const auto count = [&keys](const v1::KeyValue&) { return ++keys > 0; };
-  ASSIGN_OR_RETURN(const uint64_t revision, ForEach(client, RangeOf(prefix, 0, v1::READ_MODE_LINEARIZABLE), count));
-  std::cerr << "Delete " << CountText(keys)
-            << (prefix.empty() ? ", all that there are"
-                               : StrCat(" that begin", keys == 1 ? "s" : "", " with ", Escape(prefix)))
-            << "? [y/N] ";
-  std::string answer;
-  std::getline(std::cin, answer);
-  if (answer == "y" || answer == "Y" || answer == "yes") return revision;
-  return absl::CancelledError("nothing was deleted");
-}
-
-StatusOr<uint64_t> NewestRevision(Client& client) {
-  v1::RangeRequest range = RangeOf("", 0, v1::READ_MODE_LINEARIZABLE);
-  range.set_limit(1);
-  return ForEach(client, std::move(range), [](const v1::KeyValue&) { return false; });
-}
-
-// Deletes the keys that there were at the revision (0: that there are now), and returns how many.
-StatusOr<uint64_t> DeleteAll(Client& client, const std::string& prefix, uint64_t revision) {
-  if (revision == 0) {
-    ASSIGN_OR_RETURN(revision, NewestRevision(client));
-  }
-  Flight flight;
-  std::atomic<uint64_t> deleted{0};
-  Progress progress("keys deleted");
-  uint64_t number = 0;
-  uint64_t bytes = 0;
-  v1::RangeRequest left = RangeOf(prefix, revision, v1::READ_MODE_LINEARIZABLE);
-  const auto start = [&](const v1::KeyValue& kv) {
-    if (InterruptedBy() != 0) return false;
-    left.set_first(kv.key() + '\0');
-    if (kv.create_revision() > revision) return true;
-    bytes += kv.ByteSizeLong();
-    Flight::Write write{.number = ++number, .key = kv.key(), .bytes = kv.key().size()};
-    if (!flight.Enter(write)) return false;
-    v1::DeleteRequest request;
-    request.set_key(kv.key());
-    client.Delete(std::move(request),
-                  [&flight, &deleted, write = std::move(write)](const StatusOr<v1::DeleteResponse>& response) {
-                    // Somebody else may have been first.
-                    if (response.ok() && response->deleted()) ++deleted;
-                    flight.Leave(write, response.status());
-                  });
-    progress.Update(number, bytes, false);
-    return true;
-  };
-  StatusOr<uint64_t> read = ForEach(client, left, start);
-  // So many deletes make old versions go, this revision among them.
-  while (absl::IsOutOfRange(read.status())) {
-    left.set_revision(0);
-    read = ForEach(client, left, start);
-  }
-  flight.WaitForAll();
-  progress.Update(number, bytes, true);
-  decree::Status error = flight.error().ok() ? read.status() : flight.error();
-  if (error.ok() && InterruptedBy() != 0) error = absl::CancelledError("interrupted");
-  if (error.ok()) return deleted.load();
-  return Reworded(error, StrCat(error.message(), " (deleted ", CountText(deleted), ")"));
-}
-
-}  // namespace
-
-int List(Client& client, const Output& output, const ListRequest& request) {
-  v1::RangeRequest range = RangeOf(request.prefix, request.revision, request.read);
-  range.set_limit(static_cast<uint32_t>(std::min<uint64_t>(request.limit, UINT32_MAX)));
-  uint64_t keys = 0;
-  const StatusOr<uint64_t> revision = ForEach(client, std::move(range), [&](const v1::KeyValue& kv) {
-    if (!request.count_only) (request.keys_only ? PrintKey : PrintKeyAndValue)(output, kv);
-    return ++keys != request.limit && std::cout.good();
-  });
-  if (!revision.ok()) return Fail(output, revision.status());
-  if (request.count_only && output.json) {
-    PrintJson(std::cout, {{"count", keys}, {"revision", *revision}});
-  } else if (request.count_only) {
-    std::cout << keys << '\n';
+int PrintCount(Client& client, const Output& output, v1::RangeRequest range) {
+  const StatusOr<Count> count = CountKeys(client, std::move(range));
+  if (!count.ok()) return Fail(output, count.status());
+  if (output.json) {
+    PrintJson(std::cout, {{"count", count->keys}, {"revision", count->revision}});
+  } else {
+    std::cout << count->keys << '\n';
   }
   return kDone;
 }
 
-int DeletePrefix(Client& client, const Output& output, const std::string& prefix, bool is_sure) {
-  const StatusOr<uint64_t> revision = is_sure ? 0 : Confirm(client, prefix);
-  if (!revision.ok()) return Fail(output, revision.status());
-  StopOnSignals();
-  const StatusOr<uint64_t> deleted = DeleteAll(client, prefix, *revision);
-  if (!deleted.ok()) {
-    const int code = Fail(output, deleted.status());
+// ---- Deleting ----
+
+v1::RangeRequest CountRequestFor(const v1::DeleteRangeRequest& del, uint32_t limit) {
+  v1::RangeRequest range;
+  range.set_first(del.first());
+  range.set_end(del.end());
+  range.set_prefix(del.prefix());
+  range.set_count_only(true);
+  range.set_limit(limit);
+  return range;
+}
+
+// Asks on the terminal. Returns the keys that were confirmed.
+StatusOr<Count> Confirm(Client& client, const v1::DeleteRangeRequest& del) {
+  if (isatty(STDIN_FILENO) == 0) {
+    return absl::FailedPreconditionError("this may delete many keys, and nobody is there to be asked; add --yes");
+  }
+  ASSIGN_OR_RETURN(const Count count, CountKeys(client, CountRequestFor(del, 0)));
+  std::cerr << "Delete " << CountText(count.keys);
+  if (kv::RangeOf(del) == kv::KeyRange()) std::cerr << ", all that there are";
+  if (!del.prefix().empty())
+    std::cerr << " that begin" << (count.keys == 1 ? "s" : "") << " with " << Escape(del.prefix());
+  if (!del.first().empty()) std::cerr << " from " << Escape(del.first());
+  if (!del.end().empty()) std::cerr << " before " << Escape(del.end());
+  std::cerr << "? [y/N] ";
+  std::string answer;
+  std::getline(std::cin, answer);
+  if (answer == "y" || answer == "Y" || answer == "yes") return count;
+  return absl::CancelledError("nothing was deleted");
+}
+
+// Deletes a range in as few parts as the budget of a request allows.
+class Deletion {
+ public:
+  Deletion(Client& client, const Output& output, v1::DeleteRangeRequest request)
+      : client_(client), output_(output), part_(std::move(request)), end_(part_.end()) {
+    if (part_.first().empty()) part_.set_first(std::string(1, '\0'));
+  }
+
+  decree::Status Run() {
+    while (InterruptedBy() == 0) {
+      const StatusOr<v1::DeleteRangeResponse> response = client_.DeleteRange(part_);
+      if (!response.ok()) {
+        RETURN_IF_ERROR(Shorten(response.status()));
+        continue;
+      }
+      const bool is_last = part_.end() == end_;
+      Note(*response, is_last);
+      if (is_last) return OkStatus();
+      part_.set_first(part_.end());
+      part_.set_end(end_);
+    }
+    return absl::CancelledError("interrupted");
+  }
+
+  uint64_t deleted() const { return deleted_; }
+  uint64_t parts() const { return parts_; }
+
+ private:
+  // Lets the part end where the budget does, if that is what the error is about.
+  decree::Status Shorten(const decree::Status& error) {
+    const v1::ErrorDetail detail = ErrorDetailOf(error);
+    if (detail.reason() != v1::ErrorDetail::REASON_OVER_BUDGET) return error;
+    // If it was shortened before, somebody writes to it: leave room for that.
+    const uint32_t keys = std::max(1u, detail.keys_within_budget() >> std::min(refusals_++, 16));
+    ASSIGN_OR_RETURN(const v1::RangeResponse within, client_.Range(CountRequestFor(part_, keys)));
+    if (!within.next().empty()) part_.set_end(within.next());
+    return OkStatus();
+  }
+
+  void Note(const v1::DeleteRangeResponse& response, bool is_last) {
+    refusals_ = 0;
+    deleted_ += response.deleted();
+    if (response.deleted() > 0) ++parts_;
+    for (const v1::KeyValue& kv : response.previous()) PrintKeyAndValue(output_, kv);
+    if (response.previous_omitted())
+      std::cerr << "decree: what " << CountText(response.deleted()) << " held is not told\n";
+    progress_.Update(deleted_, 0, is_last);
+  }
+
+  Client& client_;
+  const Output& output_;
+  v1::DeleteRangeRequest part_;  // the next to be tried
+  const std::string end_;
+  int refusals_ = 0;  // of this part
+  uint64_t deleted_ = 0;
+  uint64_t parts_ = 0;
+  Progress progress_{"keys deleted"};
+};
+
+}  // namespace
+
+int List(Client& client, const Output& output, v1::RangeRequest range) {
+  // Older nodes know bounds, but no prefixes.
+  const kv::KeyRange keys = kv::RangeOf(range);
+  range.set_first(keys.first);
+  range.set_end(keys.end);
+  range.clear_prefix();
+  if (range.count_only()) return PrintCount(client, output, std::move(range));
+  const auto print = range.keys_only() ? PrintKey : PrintKeyAndValue;
+  RangeReader reader(client, std::move(range));
+  while (std::cout.good()) {
+    const StatusOr<std::optional<v1::RangeResponse>> page = reader.Next();
+    if (!page.ok()) return Fail(output, page.status());
+    if (!page->has_value()) break;
+    for (const v1::KeyValue& kv : (*page)->kvs()) print(output, kv);
+  }
+  return kDone;
+}
+
+int DeleteRange(Client& client, const Output& output, v1::DeleteRangeRequest request, bool is_sure) {
+  if (is_sure) StopOnSignals();
+  const StatusOr<Count> seen = is_sure ? CountKeys(client, CountRequestFor(request, 1)) : Confirm(client, request);
+  if (!seen.ok()) return Fail(output, seen.status());
+  if (!is_sure) StopOnSignals();
+  request.set_max_create_revision(seen->revision);
+  Deletion deletion(client, output, std::move(request));
+  if (const decree::Status error = deletion.Run(); !error.ok()) {
+    const int code =
+        Fail(output, Reworded(error, StrCat(error.message(), " (deleted ", CountText(deletion.deleted()), ")")));
     return InterruptedBy() == 0 ? code : kInterrupted + InterruptedBy();
   }
   if (output.json) {
-    PrintJson(std::cout, {{"deleted", *deleted}});
+    PrintJson(std::cout, {{"deleted", deletion.deleted()}, {"parts", deletion.parts()}});
   } else {
-    std::cout << "deleted " << CountText(*deleted) << '\n';
+    std::cout << "deleted " << CountText(deletion.deleted());
+    if (deletion.parts() > 1) std::cout << ", in " << deletion.parts() << " parts: too much for one revision";
+    std::cout << '\n';
   }
   return kDone;
 }

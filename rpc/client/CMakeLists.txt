@@ -7,6 +7,7 @@ add_library(decree_client STATIC
   client_loop.cc
   endpoints.cc
   pipeline.cc
+  range_reader.cc
   retry_budget.cc
 )
 add_library(decree::client ALIAS decree_client)

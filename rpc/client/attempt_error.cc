@@ -120,6 +120,11 @@ v1::ErrorDetail ErrorDetailOf(const Status& error) {
   return detail;
 }
 
+bool IsUnmetCondition(v1::ErrorDetail::Reason reason) {
+  return reason == v1::ErrorDetail::REASON_GUARD || reason == v1::ErrorDetail::REASON_NOT_A_NUMBER ||
+         reason == v1::ErrorDetail::REASON_OUT_OF_BOUNDS || reason == v1::ErrorDetail::REASON_OVER_BUDGET;
+}
+
 Status Reworded(const Status& error, const std::string& text) {
   Status reworded(error.code(), text);
   error.ForEachPayload([&](const auto& url, const absl::Cord& payload) { reworded.SetPayload(url, payload); });

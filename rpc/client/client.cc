@@ -56,12 +56,6 @@ Status ClientOptions::Validate() const {
   return OkStatus();
 }
 
-std::string PrefixEnd(std::string prefix) {
-  while (prefix.ends_with('\xff')) prefix.pop_back();
-  if (!prefix.empty()) ++prefix.back();
-  return prefix;
-}
-
 StatusOr<std::unique_ptr<Client>> Client::Create(ClientOptions options) {
   RETURN_IF_ERROR(options.Validate());
   return std::unique_ptr<Client>(new Client(std::move(options)));
@@ -95,6 +89,34 @@ void Client::Delete(v1::DeleteRequest request, Callback<v1::DeleteResponse> done
 
 void Client::CompareAndSwap(v1::CompareAndSwapRequest request, Callback<v1::CompareAndSwapResponse> done) {
   core_->Start<SwapMethod>(Kind::kWrite, std::move(request), std::move(done));
+}
+
+void Client::CompareAndDelete(v1::CompareAndDeleteRequest request, Callback<v1::CompareAndDeleteResponse> done) {
+  core_->Start<CompareAndDeleteMethod>(Kind::kWrite, std::move(request), std::move(done));
+}
+
+void Client::DeleteRange(v1::DeleteRangeRequest request, Callback<v1::DeleteRangeResponse> done) {
+  core_->Start<DeleteRangeMethod>(Kind::kWrite, std::move(request), std::move(done));
+}
+
+void Client::PutIfAbsent(v1::PutIfAbsentRequest request, Callback<v1::PutIfAbsentResponse> done) {
+  core_->Start<PutIfAbsentMethod>(Kind::kWrite, std::move(request), std::move(done));
+}
+
+void Client::Add(v1::AddRequest request, Callback<v1::CounterResponse> done) {
+  core_->Start<AddMethod>(Kind::kWrite, std::move(request), std::move(done));
+}
+
+void Client::Max(v1::MaxRequest request, Callback<v1::CounterResponse> done) {
+  core_->Start<MaxMethod>(Kind::kWrite, std::move(request), std::move(done));
+}
+
+void Client::Min(v1::MinRequest request, Callback<v1::CounterResponse> done) {
+  core_->Start<MinMethod>(Kind::kWrite, std::move(request), std::move(done));
+}
+
+void Client::Append(v1::AppendRequest request, Callback<v1::AppendResponse> done) {
+  core_->Start<AppendMethod>(Kind::kWrite, std::move(request), std::move(done));
 }
 
 void Client::Compact(uint64_t revision, Callback<v1::CompactResponse> done) {
@@ -135,12 +157,15 @@ void Client::ReadBackup(size_t endpoint, v1::ReadBackupRequest request, Callback
 
 // ---- Blocking ----
 
+StatusOr<v1::PutResponse> Client::Put(v1::PutRequest request) {
+  return Await<v1::PutResponse>(*core_, [&](auto done) { Put(std::move(request), std::move(done)); });
+}
+
 StatusOr<v1::PutResponse> Client::Put(std::string key, std::string value) {
   v1::PutRequest request;
   request.set_key(std::move(key));
   request.set_value(std::move(value));
-  return Await<v1::PutResponse>(*core_,
-                                [&](Callback<v1::PutResponse> done) { Put(std::move(request), std::move(done)); });
+  return Put(std::move(request));
 }
 
 StatusOr<v1::GetResponse> Client::Get(std::string key) { return Get(std::move(key), options().read); }
@@ -158,16 +183,48 @@ StatusOr<v1::RangeResponse> Client::Range(v1::RangeRequest request) {
       *core_, [&](Callback<v1::RangeResponse> done) { Range(std::move(request), std::move(done)); });
 }
 
+StatusOr<v1::DeleteResponse> Client::Delete(v1::DeleteRequest request) {
+  return Await<v1::DeleteResponse>(*core_, [&](auto done) { Delete(std::move(request), std::move(done)); });
+}
+
 StatusOr<v1::DeleteResponse> Client::Delete(std::string key) {
   v1::DeleteRequest request;
   request.set_key(std::move(key));
-  return Await<v1::DeleteResponse>(
-      *core_, [&](Callback<v1::DeleteResponse> done) { Delete(std::move(request), std::move(done)); });
+  return Delete(std::move(request));
 }
 
 StatusOr<v1::CompareAndSwapResponse> Client::CompareAndSwap(v1::CompareAndSwapRequest request) {
   return Await<v1::CompareAndSwapResponse>(
       *core_, [&](Callback<v1::CompareAndSwapResponse> done) { CompareAndSwap(std::move(request), std::move(done)); });
+}
+
+StatusOr<v1::CompareAndDeleteResponse> Client::CompareAndDelete(v1::CompareAndDeleteRequest request) {
+  return Await<v1::CompareAndDeleteResponse>(*core_,
+                                             [&](auto done) { CompareAndDelete(std::move(request), std::move(done)); });
+}
+
+StatusOr<v1::DeleteRangeResponse> Client::DeleteRange(v1::DeleteRangeRequest request) {
+  return Await<v1::DeleteRangeResponse>(*core_, [&](auto done) { DeleteRange(std::move(request), std::move(done)); });
+}
+
+StatusOr<v1::PutIfAbsentResponse> Client::PutIfAbsent(v1::PutIfAbsentRequest request) {
+  return Await<v1::PutIfAbsentResponse>(*core_, [&](auto done) { PutIfAbsent(std::move(request), std::move(done)); });
+}
+
+StatusOr<v1::CounterResponse> Client::Add(v1::AddRequest request) {
+  return Await<v1::CounterResponse>(*core_, [&](auto done) { Add(std::move(request), std::move(done)); });
+}
+
+StatusOr<v1::CounterResponse> Client::Max(v1::MaxRequest request) {
+  return Await<v1::CounterResponse>(*core_, [&](auto done) { Max(std::move(request), std::move(done)); });
+}
+
+StatusOr<v1::CounterResponse> Client::Min(v1::MinRequest request) {
+  return Await<v1::CounterResponse>(*core_, [&](auto done) { Min(std::move(request), std::move(done)); });
+}
+
+StatusOr<v1::AppendResponse> Client::Append(v1::AppendRequest request) {
+  return Await<v1::AppendResponse>(*core_, [&](auto done) { Append(std::move(request), std::move(done)); });
 }
 
 StatusOr<v1::CompactResponse> Client::Compact(uint64_t revision) {

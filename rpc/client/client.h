@@ -66,12 +66,11 @@ struct ClientOptions {
 bool MayHaveHappened(const Status& error);
 // The cluster's details about the error; empty if there are none.
 v1::ErrorDetail ErrorDetailOf(const Status& error);
+// Whether a request was refused because the keys are not as it requires: by its guard, its bounds or its budget.
+bool IsUnmetCondition(v1::ErrorDetail::Reason reason);
 
 // The same error in other words, with its details.
 Status Reworded(const Status& error, const std::string& text);
-
-// The end of the range of keys that begin with `prefix`; empty if that range has no end.
-std::string PrefixEnd(std::string prefix);
 
 class Client {
  public:
@@ -91,14 +90,21 @@ class Client {
 
   // ---- Asynchronous ----
   // Each callback is called once, on the client's own thread, and must not block. It may start further requests. The
-  // client fills in the requests' headers.
+  // client fills in the requests' headers, all but the guard. kv.proto describes each request.
 
   void Put(v1::PutRequest request, Callback<v1::PutResponse> done);
   void Get(v1::GetRequest request, Callback<v1::GetResponse> done);
-  // Reads one page. To continue, set `first` to the response's `next`, and `revision` to its revision.
+  // Reads one page. `ContinueAfter` (rpc/range_pages.h) makes the request for the next; `RangeReader` reads all.
   void Range(v1::RangeRequest request, Callback<v1::RangeResponse> done);
   void Delete(v1::DeleteRequest request, Callback<v1::DeleteResponse> done);
   void CompareAndSwap(v1::CompareAndSwapRequest request, Callback<v1::CompareAndSwapResponse> done);
+  void CompareAndDelete(v1::CompareAndDeleteRequest request, Callback<v1::CompareAndDeleteResponse> done);
+  void DeleteRange(v1::DeleteRangeRequest request, Callback<v1::DeleteRangeResponse> done);
+  void PutIfAbsent(v1::PutIfAbsentRequest request, Callback<v1::PutIfAbsentResponse> done);
+  void Add(v1::AddRequest request, Callback<v1::CounterResponse> done);
+  void Max(v1::MaxRequest request, Callback<v1::CounterResponse> done);
+  void Min(v1::MinRequest request, Callback<v1::CounterResponse> done);
+  void Append(v1::AppendRequest request, Callback<v1::AppendResponse> done);
   // Lets go of all revisions below this one; 0 means the newest that there is.
   void Compact(uint64_t revision, Callback<v1::CompactResponse> done);
   // Finds out what became of a write that failed. With `settle`, a write that was not carried out yet never will be.
@@ -117,12 +123,21 @@ class Client {
 
   // ---- Blocking ----
 
+  StatusOr<v1::PutResponse> Put(v1::PutRequest request);
   StatusOr<v1::PutResponse> Put(std::string key, std::string value);
   StatusOr<v1::GetResponse> Get(std::string key);
   StatusOr<v1::GetResponse> Get(std::string key, v1::ReadMode read);
   StatusOr<v1::RangeResponse> Range(v1::RangeRequest request);
+  StatusOr<v1::DeleteResponse> Delete(v1::DeleteRequest request);
   StatusOr<v1::DeleteResponse> Delete(std::string key);
   StatusOr<v1::CompareAndSwapResponse> CompareAndSwap(v1::CompareAndSwapRequest request);
+  StatusOr<v1::CompareAndDeleteResponse> CompareAndDelete(v1::CompareAndDeleteRequest request);
+  StatusOr<v1::DeleteRangeResponse> DeleteRange(v1::DeleteRangeRequest request);
+  StatusOr<v1::PutIfAbsentResponse> PutIfAbsent(v1::PutIfAbsentRequest request);
+  StatusOr<v1::CounterResponse> Add(v1::AddRequest request);
+  StatusOr<v1::CounterResponse> Max(v1::MaxRequest request);
+  StatusOr<v1::CounterResponse> Min(v1::MinRequest request);
+  StatusOr<v1::AppendResponse> Append(v1::AppendRequest request);
   StatusOr<v1::CompactResponse> Compact(uint64_t revision);
   StatusOr<v1::OutcomeResponse> Outcome(uint64_t session, uint64_t number, bool settle);
   StatusOr<v1::TransferLeadershipResponse> TransferLeadership(uint32_t heir);
@@ -132,6 +147,8 @@ class Client {
   StatusOr<v1::ReadBackupResponse> ReadBackup(size_t endpoint, v1::ReadBackupRequest request);
 
  private:
+  friend class RangeReader;
+
   explicit Client(ClientOptions options);
 
   const std::unique_ptr<ClientCore> core_;

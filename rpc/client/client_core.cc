@@ -252,6 +252,8 @@ void ClientCore::OnFailed(Operation& operation, Work& work) {
     return;
   }
   operation.may_have_run |= error.may_have_run;
+  // The session keeps such a refusal, so it holds for the earlier copies too.
+  if (operation.session != 0 && IsUnmetCondition(error.detail.reason())) operation.may_have_run = false;
   if (NeedsLeader(operation) && !error.is_transient && !error.is_broken) Unpark(work);
   // An attempt that was cut short by the request's deadline says less than the one before.
   const bool was_cut_short =

@@ -38,6 +38,8 @@ class ClientCore {
 
   const ClientOptions& options() const { return options_; }
   const ClientLoop& loop() const { return loop_; }
+  // For calls that bypass the core. Thread-safe.
+  v1::KV::Stub& StubOf(size_t endpoint) const { return *lines_.at(endpoint).kv; }
 
   template <typename Method>
   void Start(Operation::Kind kind, typename Method::Request request, Client::Callback<typename Method::Response> done) {
@@ -54,8 +56,9 @@ class ClientCore {
 
  private:
   using OperationPtr = std::unique_ptr<Operation>;
-  // A larger request goes as a call of its own: if gRPC refuses it, no other request fails with it.
-  static constexpr size_t kPipelinedBytesMax = 2 << 20;
+  // Two values and some keys. A larger request goes as a call of its own: if gRPC refuses it, no other request fails
+  // with it.
+  static constexpr size_t kPipelinedBytesMax = (2 << 20) + (16 << 10);
   std::unique_ptr<Pipeline> MakePipeline(const std::shared_ptr<grpc::Channel>& channel);
 
   struct Work {
@@ -68,7 +71,7 @@ class ClientCore {
                              Client::Callback<typename Method::Response> done) {
     const auto on_attempt_ended = [this](Operation& operation) { OnAttemptEnded(operation); };
     if constexpr (kIsPipelined<typename Method::Request>) {
-      if (request.ByteSizeLong() <= kPipelinedBytesMax) {
+      if (request.ByteSizeLong() <= kPipelinedBytesMax && SuitsPipeline(request)) {
         return std::make_unique<PipelinedOperation<Method>>(kind, std::move(request), on_attempt_ended,
                                                             std::move(done));
       }

@@ -47,6 +47,27 @@ struct DeleteMethod : Method<&v1::KV::Stub::PrepareAsyncDelete> {
 struct SwapMethod : Method<&v1::KV::Stub::PrepareAsyncCompareAndSwap> {
   static constexpr char kName[] = "compare-and-swap";
 };
+struct CompareAndDeleteMethod : Method<&v1::KV::Stub::PrepareAsyncCompareAndDelete> {
+  static constexpr char kName[] = "compare-and-delete";
+};
+struct DeleteRangeMethod : Method<&v1::KV::Stub::PrepareAsyncDeleteRange> {
+  static constexpr char kName[] = "delete-range";
+};
+struct PutIfAbsentMethod : Method<&v1::KV::Stub::PrepareAsyncPutIfAbsent> {
+  static constexpr char kName[] = "put-if-absent";
+};
+struct AddMethod : Method<&v1::KV::Stub::PrepareAsyncAdd> {
+  static constexpr char kName[] = "add";
+};
+struct MaxMethod : Method<&v1::KV::Stub::PrepareAsyncMax> {
+  static constexpr char kName[] = "max";
+};
+struct MinMethod : Method<&v1::KV::Stub::PrepareAsyncMin> {
+  static constexpr char kName[] = "min";
+};
+struct AppendMethod : Method<&v1::KV::Stub::PrepareAsyncAppend> {
+  static constexpr char kName[] = "append";
+};
 struct GetMethod : Method<&v1::KV::Stub::PrepareAsyncGet> {
   static constexpr char kName[] = "get";
 };
@@ -88,10 +109,31 @@ void SetHeader(const v1::RequestHeader& header, Request& request) {
     // Its session and number are those of the request in question, and already set.
     request.mutable_header()->set_no_forwarding(header.no_forwarding());
   } else if constexpr (requires { request.mutable_header(); }) {
-    *request.mutable_header() = header;
+    v1::RequestHeader& own = *request.mutable_header();  // Its guard is the caller's.
+    own.set_session(header.session());
+    own.set_number(header.number());
+    own.set_first_unanswered(header.first_unanswered());
+    own.set_no_forwarding(header.no_forwarding());
   } else if constexpr (requires { request.set_no_forwarding(true); }) {
     request.set_no_forwarding(header.no_forwarding());
   }
+}
+
+// Nodes before version 0.3.0 serve ranges as calls only, and ignore the options that they do not know. So a range
+// without such options goes as a call, which all serve, and any other by pipeline, where these nodes refuse it.
+inline bool SuitsPipeline(const v1::RangeRequest& request) {
+  v1::RangeRequest newer = request;
+  newer.clear_first();
+  newer.clear_end();
+  newer.clear_read();
+  newer.clear_no_forwarding();
+  newer.clear_revision();
+  newer.clear_limit();
+  return newer.ByteSizeLong() > 0;
+}
+template <typename Request>
+bool SuitsPipeline(const Request&) {
+  return true;
 }
 
 // ---- Operations ----
@@ -182,7 +224,10 @@ class PipelinedOperation final : public MethodOperation<Method>, private Pipelin
  private:
   using Fields = PipelinedMethodOf<typename Method::Request>;
 
-  void Fill(v1::PipelinedRequest& wire) override { Fields::In(wire) = this->request_; }
+  void Fill(v1::PipelinedRequest& wire) override {
+    Fields::In(wire) = this->request_;
+    MarkGuarded(wire);
+  }
 
   void OnAnswer(v1::PipelinedResponse& answer) override {
     if (!Fields::IsIn(answer)) {

@@ -3,10 +3,11 @@ add_library(decree_rpc_kv STATIC
   answers.cc
   auto_compaction.cc
   commands.cc
+  fair_line.cc
   kv_service.cc
   leadership.cc
   pipeline_service.cc
-  range_page.cc
+  ranges.cc
   reader.cc
   request_batch.cc
   waiting_room.cc

@@ -11,6 +11,12 @@ using grpc::StatusCode;
 constexpr uint32_t kFullRetryMs = 20;
 constexpr uint32_t kTooManyRetryMs = 1000;
 
+template <typename Message>
+void FillNumbers(const v1::CommandResult& result, Message& message) {
+  if (result.found()) message.set_old_number(result.numbers().before());
+  message.set_new_number(result.numbers().after());
+}
+
 void FillEnd(const v1::CommandResult& result, v1::OutcomeResponse& response) {
   if (result.refusal() == v1::CommandResult::REFUSAL_NONE) {
     response.set_state(v1::OutcomeResponse::STATE_ANSWERED);
@@ -18,6 +24,8 @@ void FillEnd(const v1::CommandResult& result, v1::OutcomeResponse& response) {
     answer.set_revision(result.revision());
     answer.set_changed(result.changed());
     answer.set_version(result.version());
+    answer.set_deleted(result.range().keys());
+    if (result.has_numbers()) FillNumbers(result, answer);
   } else if (result.refusal() == v1::CommandResult::REFUSAL_SETTLED) {
     response.set_state(v1::OutcomeResponse::STATE_SETTLED);
   } else {
@@ -39,6 +47,26 @@ Failure LostInSession(std::string text, v1::ErrorDetail::Reason reason) {
   return failure;
 }
 
+// The error for a write that has found the keys other than it requires.
+Failure Unmet(v1::ErrorDetail::Reason reason, std::string text, const v1::CommandResult& result) {
+  Failure failure = NotExecuted(StatusCode::FAILED_PRECONDITION, std::move(text));
+  failure.detail.set_reason(reason);
+  failure.detail.set_current_number(result.numbers().before());
+  failure.detail.set_keys_within_budget(result.range().keys());
+  if (result.has_guard_key()) {
+    v1::KeyValue& key = *failure.detail.mutable_guard_key();
+    key.set_create_revision(result.guard_key().create_revision());
+    key.set_mod_revision(result.guard_key().mod_revision());
+    key.set_version(result.guard_key().version());
+  }
+  return failure;
+}
+
+std::string GuardText(const v1::CommandResult& result) {
+  if (!result.has_guard_key()) return "the guard fails: its key does not exist";
+  return StrCat("the guard fails: its key was created at revision ", result.guard_key().create_revision());
+}
+
 }  // namespace
 
 void FillHeader(paxos::NodeId node, uint64_t revision, uint64_t epoch, v1::ResponseHeader& header) {
@@ -57,6 +85,29 @@ void FillResponse(const v1::CommandResult& result, v1::DeleteResponse& response)
 
 void FillResponse(const v1::CommandResult& result, v1::CompareAndSwapResponse& response) {
   response.set_swapped(result.changed());
+  response.set_version(result.version());
+}
+
+void FillResponse(const v1::CommandResult& result, v1::CompareAndDeleteResponse& response) {
+  response.set_deleted(result.changed());
+}
+
+void FillResponse(const v1::CommandResult& result, v1::DeleteRangeResponse& response) {
+  response.set_deleted(result.range().keys());
+}
+
+void FillResponse(const v1::CommandResult& result, v1::PutIfAbsentResponse& response) {
+  response.set_created(result.changed());
+}
+
+void FillResponse(const v1::CommandResult& result, v1::CounterResponse& response) {
+  FillNumbers(result, response);
+  response.set_version(result.version());
+}
+
+void FillResponse(const v1::CommandResult& result, v1::AppendResponse& response) {
+  if (result.found()) response.set_old_length(static_cast<uint32_t>(result.numbers().before()));
+  response.set_new_length(static_cast<uint32_t>(result.numbers().after()));
   response.set_version(result.version());
 }
 
@@ -86,31 +137,28 @@ void FillResponse(kv::RequestFate fate, const v1::CommandResult& result, v1::Out
   }
 }
 
-void TellPrevious(std::optional<v1::KeyValue> previous, v1::PutResponse& response) {
-  if (!previous.has_value()) return response.set_previous_omitted(true);
-  *response.mutable_previous() = *std::move(previous);
-}
-
-void TellPrevious(std::optional<v1::KeyValue> previous, v1::DeleteResponse& response) {
-  if (!previous.has_value()) return response.set_previous_omitted(true);
-  *response.mutable_previous() = *std::move(previous);
-}
-
-void TellPrevious(std::optional<v1::KeyValue> previous, v1::CompareAndSwapResponse& response) {
-  if (!previous.has_value()) return response.set_current_omitted(true);
-  *response.mutable_current() = *std::move(previous);
-}
-
-void TellPrevious(std::optional<v1::KeyValue> previous, v1::OutcomeResponse& response) {
-  if (!previous.has_value()) return response.mutable_answer()->set_previous_omitted(true);
-  *response.mutable_answer()->mutable_previous() = *std::move(previous);
-}
+Failure NoRoomForRead() { return Overloaded(StrCat(kNoRoomForAnswer, kNotServed)); }
 
 Failure RefusalOf(const v1::CommandResult& result) {
   using Detail = v1::ErrorDetail;
   switch (result.refusal()) {
     case v1::CommandResult::REFUSAL_GUARD:
-      return NotExecuted(StatusCode::FAILED_PRECONDITION, "the guard's token is not held");
+      return Unmet(Detail::REASON_GUARD, GuardText(result), result);
+    case v1::CommandResult::REFUSAL_NOT_A_NUMBER:
+      return Unmet(Detail::REASON_NOT_A_NUMBER, "the key's value is not a decimal number of 64 bits", result);
+    case v1::CommandResult::REFUSAL_OUT_OF_BOUNDS:
+      return Unmet(Detail::REASON_OUT_OF_BOUNDS,
+                   StrCat("the counter is at ", result.numbers().before(), ", and the sum would be out of bounds"),
+                   result);
+    case v1::CommandResult::REFUSAL_TOO_LONG:
+      return Unmet(Detail::REASON_OUT_OF_BOUNDS,
+                   StrCat("the value has ", result.numbers().before(), " bytes, and would grow beyond its limit"),
+                   result);
+    case v1::CommandResult::REFUSAL_OVER_BUDGET:
+      return Unmet(Detail::REASON_OVER_BUDGET,
+                   StrCat("only the first ", result.range().keys(),
+                          " keys of the range are within the budget of keys and bytes; delete it in parts"),
+                   result);
     case v1::CommandResult::REFUSAL_LIMIT:
       return NotExecuted(StatusCode::INVALID_ARGUMENT, "a key or value is over the limit of the store");
     case v1::CommandResult::REFUSAL_REVISION:

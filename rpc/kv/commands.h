@@ -15,6 +15,13 @@ namespace decree::rpc {
 v1::Command MakeCommand(v1::PutRequest& request);
 v1::Command MakeCommand(v1::DeleteRequest& request);
 v1::Command MakeCommand(v1::CompareAndSwapRequest& request);
+v1::Command MakeCommand(v1::CompareAndDeleteRequest& request);
+v1::Command MakeCommand(v1::DeleteRangeRequest& request);
+v1::Command MakeCommand(v1::PutIfAbsentRequest& request);
+v1::Command MakeCommand(v1::AddRequest& request);
+v1::Command MakeCommand(v1::MaxRequest& request);
+v1::Command MakeCommand(v1::MinRequest& request);
+v1::Command MakeCommand(v1::AppendRequest& request);
 v1::Command MakeCommand(v1::CompactRequest& request);
 // The caller must set the owner.
 v1::Command MakeCommand(v1::OpenSessionRequest& request);
@@ -22,6 +29,8 @@ v1::Command MakeCommand(v1::CloseSessionRequest& request);
 // The command that settles the fate of the request in question.
 v1::Command MakeCommand(v1::OutcomeRequest& request);
 
+// The feature level from which on all members know such a command.
+uint32_t LevelOf(const v1::Command& command);
 // Validates a command, whether it came from a client or was forwarded. Errors are kInvalidArgument and name the field,
 // the limit and the size.
 Status Check(const v1::Command& command);

@@ -8,8 +8,8 @@
 #include "paxos/base/rare_case.h"
 #include "rpc/kv/answers.h"
 #include "rpc/kv/commands.h"
-#include "rpc/kv/range_page.h"
 #include "rpc/loop/caller_address.h"
+#include "rpc/loop/streamed_call.h"
 #include "rpc/loop/unary_call.h"
 #include "rpc/pipelined_methods.h"
 
@@ -24,13 +24,18 @@ static_assert(kClientBytesMax <= kv::kOwnerBytesMax, "a client owns its sessions
 constexpr Duration kTimeLeftDefault = Seconds(5);
 constexpr Duration kTimeLeftMax = Seconds(3600);
 
-// Whether the response includes the key's previous record, and the room that it takes.
-bool TellsRecord(const v1::CommandResult& result) { return kv::StateMachine::Telling(result).previous_revision() != 0; }
-Budget::Size SizeOfRecord(const v1::CommandResult& result) {
-  return Budget::SizeOf(kv::StateMachine::Telling(result).previous_value_bytes());
+// Whether the response includes the previous records of a whole range.
+bool TellsRange(const v1::CommandResult& result) { return kv::StateMachine::Telling(result).range().tells(); }
+// The revision that a node needs for the previous records that the response includes; 0 if there are none.
+uint64_t RevisionToTell(const v1::CommandResult& result) {
+  const v1::CommandResult& telling = kv::StateMachine::Telling(result);
+  return TellsRange(result) ? telling.revision() : telling.previous_revision();
 }
-
-Failure NoRoom() { return Overloaded(StrCat(kNoRoomForAnswer, kNotServed)); }
+// The room that they take.
+Budget::Size SizeOfRecord(const v1::CommandResult& result) {
+  return Budget::SizeOf(TellsRange(result) ? kv::kBudgetBytes
+                                           : kv::StateMachine::Telling(result).previous_value_bytes());
+}
 
 }  // namespace
 
@@ -48,7 +53,7 @@ KvService::KvService(EventLoop& loop, Methods& methods, paxos::Node& node, kv::S
       writer_(loop, node, machine, leadership_, room_, forwarder),
       reader_(loop, node, leadership_, room_),
       lookups_(loop, kReadThreads),
-      scans_(loop),
+      ranges_(loop, machine, leadership_),
       pipelines_(
           loop, bounds.admission, bounds.answers, methods,
           [this](const auto& stream, Duration time_left, v1::PipelinedRequest& wire, Admission::Place place) {
@@ -58,8 +63,16 @@ KvService::KvService(EventLoop& loop, Methods& methods, paxos::Node& node, kv::S
   Offer<v1::PutRequest, v1::PutResponse>(methods, "Put");
   Offer<v1::GetRequest, v1::GetResponse>(methods, "Get");
   Offer<v1::RangeRequest, v1::RangeResponse>(methods, "Range");
+  OfferStreamRange(methods, bounds.answers);
   Offer<v1::DeleteRequest, v1::DeleteResponse>(methods, "Delete");
   Offer<v1::CompareAndSwapRequest, v1::CompareAndSwapResponse>(methods, "CompareAndSwap");
+  Offer<v1::CompareAndDeleteRequest, v1::CompareAndDeleteResponse>(methods, "CompareAndDelete");
+  Offer<v1::DeleteRangeRequest, v1::DeleteRangeResponse>(methods, "DeleteRange");
+  Offer<v1::PutIfAbsentRequest, v1::PutIfAbsentResponse>(methods, "PutIfAbsent");
+  Offer<v1::AddRequest, v1::CounterResponse>(methods, "Add");
+  Offer<v1::MaxRequest, v1::CounterResponse>(methods, "Max");
+  Offer<v1::MinRequest, v1::CounterResponse>(methods, "Min");
+  Offer<v1::AppendRequest, v1::AppendResponse>(methods, "Append");
   Offer<v1::CompactRequest, v1::CompactResponse>(methods, "Compact");
   Offer<v1::OpenSessionRequest, v1::OpenSessionResponse>(methods, "OpenSession");
   Offer<v1::CloseSessionRequest, v1::CloseSessionResponse>(methods, "CloseSession");
@@ -72,8 +85,19 @@ void KvService::Offer(Methods& methods, const std::string& name) {
                                 [this](CallPtr<Request, Response> call) { Serve(std::move(call)); });
 }
 
+void KvService::OfferStreamRange(Methods& methods, Budget& answers) {
+  using Streamed = StreamedCall<v1::RangeRequest, v1::RangeResponse>;
+  const Streamed::Serve serve = [this](const RangeCall& call) {
+    Serve(call, [&streamed = static_cast<Streamed&>(*call)](auto then) { streamed.SendPart(std::move(then)); });
+  };
+  methods.Add("/decree.v1.KV/StreamRange", [this, &answers, serve](std::unique_ptr<ServerCall> wire) {
+    std::make_shared<Streamed>(std::move(wire), admission_, answers, serve)->Begin();
+  });
+}
+
 void KvService::OnPipelined(const std::shared_ptr<PipelineService::Stream>& stream, Duration time_left,
                             v1::PipelinedRequest& wire, Admission::Place place) {
+  UnmarkGuarded(wire);
   const bool is_known = VisitPipelined(wire, [&](auto method) {
     using Method = decltype(method);
     using Request = typename Method::Request;
@@ -141,7 +165,8 @@ void KvService::ServeWrite(CallPtr<Request, Response> call) {
   if (command.has_open_session()) command.mutable_open_session()->set_owner(ClientOf(call->caller()));
   const std::optional<Duration> time_left = LetIn(*call, Check(command));
   if (!time_left.has_value()) return;
-  writer_.Start(command, {.no_forwarding = call->request().header().no_forwarding(), .time_left = *time_left},
+  writer_.Start(command, call->caller(),
+                {.no_forwarding = call->request().header().no_forwarding(), .time_left = *time_left},
                 [this, call](WriteEnd& end) { AnswerWrite(call, end); });
 }
 
@@ -155,7 +180,7 @@ void KvService::AnswerWrite(const CallPtr<Request, Response>& call, const WriteE
 
 template <typename Request, typename Response>
 void KvService::FinishTelling(const CallPtr<Request, Response>& call, const v1::CommandResult& result) {
-  if (!TellsRecord(result)) return call->Finish();
+  if (RevisionToTell(result) == 0) return call->Finish();
   if (HasPrevious(result)) return TellWhenRoom(call, result);
   RARE_CASE("a write's previous record has not come here yet");
   // Whatever may be read now by a linearizable read includes the record. If nothing may, it is omitted.
@@ -172,6 +197,18 @@ void KvService::BringPrevious(const CallPtr<Request, Response>& call, const v1::
 }
 
 template <typename Request, typename Response>
+void KvService::BringDeleted(const CallPtr<Request, Response>& call, const v1::CommandResult& result) {
+  Budget::Piece room = call->taker().Charge(kv::kBudgetBytes);
+  room.Excuse();  // The client can take nothing before they are read.
+  call->Hold(std::move(room));
+  lookups_.Run(
+      [view = machine_.view(), telling = kv::StateMachine::Telling(result), &response = call->response()] {
+        TellDeleted(view->DeletedBy(telling.revision(), telling.range().keys()), response);
+      },
+      [call] { call->Finish(); });
+}
+
+template <typename Request, typename Response>
 void KvService::TellWhenRoom(const CallPtr<Request, Response>& call, const v1::CommandResult& result,
                              bool was_brought) {
   call->taker().WhenRoom(
@@ -179,6 +216,7 @@ void KvService::TellWhenRoom(const CallPtr<Request, Response>& call, const v1::C
       [this, call, result, was_brought](bool has_room) {
         std::optional<v1::KeyValue> previous;
         if (has_room && HasPrevious(result)) {
+          if (TellsRange(result)) return BringDeleted(call, result);
           if (was_brought) {
             previous = machine_.PreviousOf(result);
           } else if (!machine_.PreviousFromMemory(result, previous)) {
@@ -192,17 +230,18 @@ void KvService::TellWhenRoom(const CallPtr<Request, Response>& call, const v1::C
 
 bool KvService::HasPrevious(const v1::CommandResult& result) const {
   const kv::State& state = machine_.state();
-  return state.epoch == result.store_epoch() && state.revision >= kv::StateMachine::Telling(result).previous_revision();
+  return state.epoch == result.store_epoch() && state.revision >= RevisionToTell(result);
 }
 
 void KvService::OnForwarded(PeerService::ForwardedCall call) {
   std::optional<v1::Command> command = kv::ParseCommand(call.command());
   const Status check = command.has_value() ? Check(*command) : absl::InvalidArgumentError("no command is forwarded");
-  const Admission::ClientPtr peer = forwarded_.Find(StrCat(call.from().value()));
+  const std::string from = StrCat(call.from().value());
+  const Admission::ClientPtr peer = forwarded_.Find(from);
   auto place = std::make_shared<Admission::Place>(forwarded_.Enter(peer, Admission::BytesOf(call.command().size())));
   const bool has_place = static_cast<bool>(*place);
   if (const auto failure = WhyNotIn(check, call.time_left(), has_place, forwarded_)) return call.Fail(*failure);
-  writer_.Start(*command, {.was_forwarded = true, .time_left = call.time_left()}, [call, place](WriteEnd& end) {
+  writer_.Start(*command, from, {.was_forwarded = true, .time_left = call.time_left()}, [call, place](WriteEnd& end) {
     end.failure.has_value() ? call.Fail(*end.failure) : call.Answer(std::move(end.result_bytes));
   });
 }
@@ -229,7 +268,7 @@ void KvService::AnswerGet(const CallPtr<v1::GetRequest, v1::GetResponse>& call, 
   call->taker().WhenRoom(
       call->answer_by(), [this, &call] { return Budget::SizeOf(machine_.ValueBytes(call->request().key())); },
       [this, call, was_brought](bool has_room) {
-        if (!has_room) return call->Fail(NoRoom());
+        if (!has_room) return call->Fail(NoRoomForRead());
         // Meanwhile the state may have been given up.
         if (!leadership_.MayServe()) return call->Fail(leadership_.NoMember());
         const std::string& key = call->request().key();
@@ -259,49 +298,13 @@ void KvService::FillGet(std::optional<kv::KeyRecord> record, Call<v1::GetRequest
   *response.mutable_kv() = kv::ToKeyValue(call.request().key(), *std::move(record));
 }
 
-void KvService::Serve(CallPtr<v1::RangeRequest, v1::RangeResponse> call) {
+void KvService::Serve(RangeCall call, Ranges::SendPart send_part) {
   const v1::RangeRequest& request = call->request();
   const std::optional<Duration> time_left = LetIn(*call, Check(request));
   if (!time_left.has_value()) return;
-  if (reader_.MayReadNow(request.read())) return AnswerRange(call);
-  WaitToRead({.mode = request.read(), .may_ask = !request.no_forwarding(), .time_left = *time_left}, call,
-             [this, call] { AnswerRange(call); });
-}
-
-void KvService::AnswerRange(const CallPtr<v1::RangeRequest, v1::RangeResponse>& call) {
-  // It holds no room while it stands in line.
-  scan_line_.Enter(ClientOf(call->caller()), [this, call] { return BeginPage(call); });
-}
-
-bool KvService::BeginPage(const CallPtr<v1::RangeRequest, v1::RangeResponse>& call) {
-  if (call->IsGone() || loop_.RoughlyNow() >= call->answer_by()) {
-    call->Fail(NotExecuted(StatusCode::DEADLINE_EXCEEDED,
-                           StrCat("other ranges were read until the deadline had passed", kNotServed)));
-    return false;
-  }
-  if (call->taker().HasRoom(Budget::Size::kLarge)) {
-    ReadPage(call, [this] { scan_line_.OnEnded(); });
-    return true;
-  }
-  // The line goes on without it. There is not much room, so few pages come back at once.
-  call->taker().Await(Budget::Size::kLarge, call->answer_by(), [this, call](bool has_room) {
-    has_room && !call->IsGone() ? ReadPage(call, [] {}) : call->Fail(NoRoom());
-  });
-  return false;
-}
-
-// The view is taken now; the scan thread does the slow part, reading the page.
-void KvService::ReadPage(const CallPtr<v1::RangeRequest, v1::RangeResponse>& call, const std::function<void()>& done) {
-  Budget::Piece room = call->taker().Charge(kPageBytes);
-  room.Excuse();  // The client can take nothing before it is read.
-  call->Hold(std::move(room));
-  const auto status = std::make_shared<Status>();
-  scans_.Run([call, node = leadership_.self(), view = machine_.view(),
-              status] { *status = FillPage(node, *view, call->request(), call->response()); },
-             [call, status, done] {
-               status->ok() ? call->Finish() : call->Fail(PageFailure(*status));
-               done();
-             });
+  const auto answer = [this, call, send_part = std::move(send_part)] { ranges_.Answer(call, send_part); };
+  if (reader_.MayReadNow(request.read())) return answer();
+  WaitToRead({.mode = request.read(), .may_ask = !request.no_forwarding(), .time_left = *time_left}, call, answer);
 }
 
 void KvService::Serve(OutcomeCall call) {

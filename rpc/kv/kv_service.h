@@ -14,8 +14,8 @@
 #include "paxos/node/node.h"
 #include "rpc/kv/leadership.h"
 #include "rpc/kv/pipeline_service.h"
+#include "rpc/kv/ranges.h"
 #include "rpc/kv/reader.h"
-#include "rpc/kv/scan_line.h"
 #include "rpc/kv/waiting_room.h"
 #include "rpc/kv/writer.h"
 #include "rpc/loop/admission.h"
@@ -63,6 +63,7 @@ class KvService {
   // Serves a unary method.
   template <typename Request, typename Response>
   void Offer(Methods& methods, const std::string& name);
+  void OfferStreamRange(Methods& methods, Budget& answers);
   void OnPipelined(const std::shared_ptr<PipelineService::Stream>& stream, Duration time_left,
                    v1::PipelinedRequest& wire, Admission::Place place);
 
@@ -72,7 +73,7 @@ class KvService {
   template <typename Request, typename Response>
   void Serve(CallPtr<Request, Response> call);
   void Serve(CallPtr<v1::GetRequest, v1::GetResponse> call);
-  void Serve(CallPtr<v1::RangeRequest, v1::RangeResponse> call);
+  void Serve(RangeCall call, Ranges::SendPart send_part = nullptr);
   void Serve(OutcomeCall call);
 
   template <typename Request, typename Response>
@@ -86,11 +87,6 @@ class KvService {
   void AnswerGet(const CallPtr<v1::GetRequest, v1::GetResponse>& call, bool was_brought = false);
   void BringForGet(const CallPtr<v1::GetRequest, v1::GetResponse>& call);
   void FillGet(std::optional<kv::KeyRecord> record, Call<v1::GetRequest, v1::GetResponse>& call);
-  void AnswerRange(const CallPtr<v1::RangeRequest, v1::RangeResponse>& call);
-  // Begins to read the page, now that its turn has come. False if nobody waits for it any more, or if it has to wait
-  // for room and lets others go first.
-  bool BeginPage(const CallPtr<v1::RangeRequest, v1::RangeResponse>& call);
-  void ReadPage(const CallPtr<v1::RangeRequest, v1::RangeResponse>& call, const std::function<void()>& done);
   void AnswerOutcome(const OutcomeCall& call);
   // Ends a call whose response is complete, except for the record that `result` refers to. Another node may have
   // carried the write out, so this waits until that record is here, and then until there is room for it.
@@ -100,6 +96,9 @@ class KvService {
   void TellWhenRoom(const CallPtr<Request, Response>& call, const v1::CommandResult& result, bool was_brought = false);
   template <typename Request, typename Response>
   void BringPrevious(const CallPtr<Request, Response>& call, const v1::CommandResult& result);
+  // The same for the records of a range that was deleted.
+  template <typename Request, typename Response>
+  void BringDeleted(const CallPtr<Request, Response>& call, const v1::CommandResult& result);
   // Whether this node's state includes the record that `result` refers to.
   bool HasPrevious(const v1::CommandResult& result) const;
 
@@ -123,8 +122,7 @@ class KvService {
   Writer writer_;
   Reader reader_;
   BackgroundThreads lookups_;  // reads records into memory
-  BackgroundThreads scans_;
-  ScanLine scan_line_;
+  Ranges ranges_;
   PipelineService pipelines_;
   uint64_t leadership_changes_ = 0;
 };

@@ -57,6 +57,15 @@ Failure Leadership::NoMember() const {
   return AskAnother(StrCat(Name(), " serves nothing: ", replica().Obstacles().front()));
 }
 
+Failure Leadership::NotUpgraded(uint32_t needed) const {
+  Failure failure = NotExecuted(
+      StatusCode::FAILED_PRECONDITION,
+      StrCat("this needs feature level ", needed, ", and as far as ", Name(), " knows the cluster has level ", Level(),
+             ": upgrade all nodes, then run `decree upgrade finish`", kNotCarriedOut));
+  failure.detail.set_reason(v1::ErrorDetail::REASON_NOT_UPGRADED);
+  return failure;
+}
+
 Failure Leadership::Alarm() const {
   const std::vector<std::string> alarms = replica().alarms().Texts();
   return NotExecuted(StatusCode::FAILED_PRECONDITION,

@@ -26,6 +26,8 @@ class Leadership {
   bool MayHelpSoon() const;
   // False until the node is admitted to the cluster. Before that, its state is not even a stale one.
   bool MayServe() const { return replica().may_serve(); }
+  // The feature level that is known to be chosen. It holds for whatever is proposed from now on, by any node.
+  uint32_t Level() const { return replica().configuration().level.number; }
 
   // ---- What clients are told ----
 
@@ -39,9 +41,11 @@ class Leadership {
   Failure NotConfirmed() const;
   // The error for a stale read at a node that is no member.
   Failure NoMember() const;
-  // The error for a write that the disks of a quorum have no room for.
+  // The error for a write that needs a higher feature level.
+  Failure NotUpgraded(uint32_t needed) const;
   // An alarm stops all writes.
   Failure Alarm() const;
+  // The error for a write that the disks of a quorum have no room for.
   Failure DiskFull(paxos::Room needed) const;
   Failure DiskHangs() const;
   Failure Closing() const;

@@ -7,8 +7,11 @@
 #include <glog/logging.h>
 
 #include "kv/command.h"
+#include "kv/operations/needs.h"
 #include "paxos/base/rare_case.h"
 #include "rpc/kv/answers.h"
+#include "rpc/kv/commands.h"
+#include "rpc/loop/caller_address.h"
 
 namespace decree::rpc {
 namespace {
@@ -21,6 +24,8 @@ using paxos::ProposalEnd;
 constexpr Duration kForwardGrace = Milliseconds(200);
 // The pause before a write that found no room tries again.
 constexpr Duration kTryAgainAfter = Milliseconds(10);
+// How much work may be proposed and not applied: that of two whole ranges, or some tens of milliseconds.
+constexpr size_t kWorkMax = 4 << 20;
 
 // Whether this is the state machine's verdict on the request, which holds for all its copies.
 bool IsVerdict(const Failure& failure) {
@@ -43,11 +48,16 @@ void BecomeUnknown(Failure& failure) {
 // for the copy under way. Whatever the write waits for holds a reference to it.
 class Writer::Write : public std::enable_shared_from_this<Write> {
  public:
-  Write(Writer& writer, const v1::Command& command)
+  Write(Writer& writer, const v1::Command& command, const std::string& caller, bool was_forwarded)
       : writer_(writer),
         command_(std::make_shared<const std::string>(command.SerializeAsString())),
         id_(command.session(), command.number()),
-        needed_(kv::MayAddToKeys(command) ? paxos::Room::kForAll : paxos::Room::kToFree) {}
+        needed_(kv::MayAddToKeys(command) ? paxos::Room::kForAll : paxos::Room::kToFree),
+        level_(LevelOf(command)),
+        work_(kv::WorkOf(command)),
+        client_(work_ == 0      ? std::string()
+                : was_forwarded ? caller
+                                : ClientOf(caller)) {}
 
   const RequestId& id() const { return id_; }
   // Whether the command is the same request.
@@ -70,10 +80,13 @@ class Writer::Write : public std::enable_shared_from_this<Write> {
     if (waiters_.empty()) return Finish();
     give_up_at_ = LastDeadline();
     waits_for_disk_ = false;
-    if (leadership.IsOwn()) return Propose();
-    const NodeId leader = leadership.LiveLeader();
-    if (leader == leadership.self() || !writer_.forwarder_.IsConnected(leader)) return WaitForLeader();
-    Forward(leader);
+    const NodeId leader = leadership.IsOwn() ? leadership.self() : leadership.LiveLeader();
+    const bool has_leader = leader == leadership.self() ? leadership.IsOwn() : writer_.forwarder_.IsConnected(leader);
+    if (!has_leader) return WaitForLeader();
+    // Nor may it be forwarded: an older leader would carry it out without its guard.
+    if (level_ > leadership.Level()) return Fail(leadership.NotUpgraded(level_));
+    if (!leadership.IsOwn()) return Forward(leader);
+    work_ == 0 ? Propose() : AwaitTurn();
   }
 
   // Tells those that go on by themselves when another node leads: whoever forwarded the write, and clients that want to
@@ -114,6 +127,15 @@ class Writer::Write : public std::enable_shared_from_this<Write> {
 
   // ---- At the leader ----
 
+  void AwaitTurn() {
+    crowded_ = writer_.leadership_.self();
+    ticket_ = writer_.work_line_.Enter(client_, work_, [self = shared_from_this()] {
+      self->give_up_at_ = self->LastDeadline();
+      self->Propose();
+      return true;
+    });
+  }
+
   void Propose() {
     state_ = State::kProposed;
     waits_since_ = kTimeNever;
@@ -123,6 +145,7 @@ class Writer::Write : public std::enable_shared_from_this<Write> {
   }
 
   void OnProposalEnd(ProposalEnd end) {
+    if (work_ > 0) writer_.work_line_.OnEnded(work_);
     if (waiters_.empty()) return Finish();  // Nobody waits any more.
     switch (end.kind) {
       case ProposalEnd::Kind::kApplied:
@@ -332,12 +355,17 @@ class Writer::Write : public std::enable_shared_from_this<Write> {
     CHECK(state_ != State::kEnded) << "a write ends twice";
     state_ = State::kEnded;
     writer_.Forget(*this);
+    if (work_ > 0) writer_.work_line_.Withdraw(client_, ticket_);
   }
 
   Writer& writer_;
   const std::shared_ptr<const std::string> command_;
   const RequestId id_;
-  const paxos::Room needed_;      // on the disks of a quorum
+  const paxos::Room needed_;  // on the disks of a quorum
+  const uint32_t level_;      // that the cluster must have
+  const size_t work_;         // that it may cause beyond its size
+  const std::string client_;  // whose turn it takes, if there is such work
+  FairLine::Ticket ticket_ = 0;
   std::optional<uint64_t> hash_;  // of the request
   std::list<Waiter> waiters_;
 
@@ -360,16 +388,18 @@ Writer::Writer(EventLoop& loop, paxos::Node& node, const kv::StateMachine& machi
       room_(room),
       forwarder_(forwarder),
       give_up_timer_(loop.timers(), [this] { forwarder_.GiveUpAllBut(leadership_.Leader()); }),
-      try_timer_(loop.timers(), [this] {
-        for (const std::shared_ptr<Write>& write : std::exchange(to_try_, {})) write->Try();
-      }) {}
+      try_timer_(loop.timers(),
+                 [this] {
+                   for (const std::shared_ptr<Write>& write : std::exchange(to_try_, {})) write->Try();
+                 }),
+      work_line_(kWorkMax) {}
 
 void Writer::TryLater(std::shared_ptr<Write> write) {
   to_try_.push_back(std::move(write));
   if (!try_timer_.is_set()) try_timer_.Set(loop_.Now() + kTryAgainAfter);
 }
 
-void Writer::Start(v1::Command& command, const WriteOptions& options, OnEnd done) {
+void Writer::Start(v1::Command& command, const std::string& caller, const WriteOptions& options, OnEnd done) {
   const RequestId id(command.session(), command.number());
   const bool may_come_again = command.session() != 0 && kv::DoesSomethingToKeys(command);
   const auto found = may_come_again ? under_way_.find(id) : under_way_.end();
@@ -378,7 +408,7 @@ void Writer::Start(v1::Command& command, const WriteOptions& options, OnEnd done
     found->second->Join(options, std::move(done));
     return found->second->SendAway();
   }
-  const auto write = std::make_shared<Write>(*this, command);
+  const auto write = std::make_shared<Write>(*this, command, caller, options.was_forwarded);
   write->Join(options, std::move(done));
   // A follower's table may lag behind, for example behind the end of the session.
   if (leadership_.IsOwn()) {

@@ -14,6 +14,9 @@
 // or is answered from the session's table by the leader. Otherwise copies would crowd out everybody else whenever
 // answers take longer than clients wait.
 //
+// Some small commands cause much work where they are applied (kv/operations/needs.h). The leader proposes only a few of
+// them at a time, by client in turn, so that no slot takes long and other writes pass them (rule 12).
+//
 // For the loop's thread.
 
 #include <cstdint>
@@ -31,6 +34,7 @@
 #include "kv/state_machine.h"
 #include "paxos/node/node.h"
 #include "rpc/failure.h"
+#include "rpc/kv/fair_line.h"
 #include "rpc/kv/leadership.h"
 #include "rpc/kv/waiting_room.h"
 #include "rpc/loop/event_loop.h"
@@ -65,8 +69,8 @@ class Writer {
          WaitingRoom& room, Forwarder& forwarder);
 
   // Begins a write. `command` must have been checked, and is left unchanged. Calls `done` exactly once, possibly before
-  // it returns.
-  void Start(v1::Command& command, const WriteOptions& options, OnEnd done);
+  // it returns. `caller` is the address of the client, or the id of the node that has forwarded it.
+  void Start(v1::Command& command, const std::string& caller, const WriteOptions& options, OnEnd done);
   // Call it when another node leads, or none.
   void OnLeadershipChanged();
   // Call it after each turn of the node.
@@ -98,6 +102,7 @@ class Writer {
   Timer give_up_timer_;  // ends the wait for answers of a former leader
   std::vector<std::shared_ptr<Write>> to_try_;
   Timer try_timer_;
+  FairLine work_line_;
   // Requests of sessions that have not ended.
   absl::flat_hash_map<RequestId, Write*> under_way_;
   std::list<Waiter> ended_;  // since the last turn, because a timer must outlive its own action

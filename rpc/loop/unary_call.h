@@ -15,7 +15,7 @@
 namespace decree::rpc {
 
 template <typename Request, typename Response>
-class UnaryCall final : public Call<Request, Response>, public UnaryReading {
+class UnaryCall : public Call<Request, Response>, public UnaryReading {
  public:
   using Serve = std::function<void(CallPtr<Request, Response>)>;
 

@@ -32,6 +32,7 @@ class UnaryReading : public ServerCall::Handler, public std::enable_shared_from_
   // The call has no request, or one that cannot be parsed.
   virtual void Refuse(const Failure& failure) = 0;
   virtual std::string RequestName() const = 0;
+  void OnGone() override;
 
   ServerCall& wire() const { return *wire_; }
   // Requests that need no place are not counted anywhere, so they must be small.
@@ -41,8 +42,7 @@ class UnaryReading : public ServerCall::Handler, public std::enable_shared_from_
   void Read();
   void OnMessage() final;
   void OnHalfClosed() final;
-  void OnWritten() final {}
-  void OnGone() final;
+  void OnWritten() override {}
   // Takes a place for the request, or waits for one. Waiting does not help if the client has as many requests as it
   // may.
   void TakePlace(const Admission::ClientPtr& client);

@@ -57,6 +57,11 @@ std::vector<std::string> NamesOfCommands(const CLI::App& app) {
   return names;
 }
 
+// A dash by itself is none, and neither is a negative number.
+bool IsOption(std::string_view word) {
+  return word.starts_with('-') && word.find_first_not_of("0123456789", 1) != word.npos;
+}
+
 class Arrangement {
  public:
   explicit Arrangement(const CLI::App& app) : app_(&app), command_(&app) {}
@@ -67,7 +72,7 @@ class Arrangement {
       const std::string& word = arguments[next++];
       if (may_be_options && word == "--") {
         may_be_options = false;
-      } else if (may_be_options && word.size() > 1 && word.starts_with('-')) {
+      } else if (may_be_options && IsOption(word)) {
         RETURN_IF_ERROR(TakeOption(word, arguments, next));
       } else {
         RETURN_IF_ERROR(TakeWord(word));
@@ -129,12 +134,13 @@ class Arrangement {
       return OkStatus();
     }
     options_.push_back(name);
-    if (equals != word.npos) {
-      options_.push_back(word.substr(equals + 1));
-    } else if (next < arguments.size()) {
+    const bool has_first = equals != word.npos;
+    if (has_first) options_.push_back(word.substr(equals + 1));
+    const int values = option->get_items_expected_min();
+    for (int taken = has_first ? 1 : 0; taken < values; ++taken) {
+      if (next == arguments.size())
+        return Wrong(StrCat(name, " needs ", values == 1 ? "a value" : StrCat(values, " values")));
       options_.push_back(arguments[next++]);
-    } else {
-      return Wrong(StrCat(name, " needs a value"));
     }
     return OkStatus();
   }

@@ -59,6 +59,7 @@ void ServeBatch(std::string_view bytes) {
     CHECK_LE(batch.next_bytes(), bytes.size());
     CHECK_LE(++taken, bytes.size());
     if (!batch.TakeNext(request)) continue;
+    rpc::UnmarkGuarded(request);
     rpc::VisitPipelined(request, [&](auto method) { Serve(decltype(method)::In(request)); });
   }
 }

@@ -10,6 +10,7 @@ add_executable(cluster_test
   lease_test.cc
   log_test.cc
   members_test.cc
+  operations_test.cc
   overload_test.cc
   pipeline_test.cc
   range_test.cc
@@ -29,6 +30,7 @@ add_executable(cluster_test
   hostile/requests_test.cc
   hostile/untaken_answers.cc
   hostile/untaken_calls.cc
+  hostile/work_test.cc
 
   support/clients.cc
   support/http2.cc

@@ -1,11 +1,14 @@
 // Ranges, page by page while the keys change: every page is of the revision that the first one was of.
 
+#include <signal.h>
+
 #include <atomic>
 #include <thread>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "rpc/client/range_reader.h"
 #include "tests/process/support/process_cluster.h"
 
 namespace decree::process {
@@ -102,6 +105,44 @@ TEST(RangeTest, WrongRequestsAreRefused) {
   request.set_read(static_cast<v1::ReadMode>(77));
   answer = client->Range(request);
   EXPECT_EQ(answer.status().code(), absl::StatusCode::kInvalidArgument) << answer.status();
+}
+
+// Reads more pages in reverse than gRPC's buffers hold, and lets something happen after the second.
+void ExpectAllPagesDespite(const std::function<void(ProcessCluster&, rpc::Client&, uint32_t streaming)>& trouble) {
+  constexpr int kKeys = 60;
+  ProcessCluster cluster(3);
+  cluster.AwaitLeader();
+  const auto client = cluster.NewClient(Seconds(30));
+  for (int i = 0; i < kKeys; ++i) ASSERT_TRUE(client->Put(StrCat(100 + i), std::string(600 << 10, 'x')).ok());
+  ASSERT_TRUE(cluster.AwaitAgreement());
+  v1::RangeRequest request;
+  request.set_reverse(true);
+  request.set_limit(kKeys - 1);
+  rpc::RangeReader reader(*client, request);
+  for (int i = kKeys - 1; i > 0; --i) {
+    const auto page = reader.Next();
+    ASSERT_TRUE(page.ok() && page->has_value()) << page.status();
+    ASSERT_EQ((*page)->kvs(0).key(), StrCat(100 + i));
+    if (i == kKeys - 2) trouble(cluster, *client, (*page)->header().node());
+  }
+  EXPECT_FALSE(reader.Next()->has_value());
+}
+
+TEST(RangeTest, AStreamOutlastsACompaction) {
+  ExpectAllPagesDespite([](ProcessCluster& cluster, rpc::Client& client, uint32_t) {
+    ASSERT_TRUE(client.Delete("101").ok() && client.Compact(0).ok() && cluster.AwaitAgreement());
+  });
+}
+
+TEST(RangeTest, AReaderGoesOnElsewhereWhenItsNodeEnds) {
+  ExpectAllPagesDespite([](ProcessCluster& cluster, rpc::Client&, uint32_t streaming) {
+    cluster.Signal(streaming, SIGTERM);
+    EXPECT_EQ(cluster.Wait(streaming), 0) << cluster.Log(streaming);
+  });
+}
+
+TEST(RangeTest, AReaderGoesOnElsewhereWhenItsNodeStandsStill) {
+  ExpectAllPagesDespite([](ProcessCluster& cluster, rpc::Client&, uint32_t node) { cluster.Signal(node, SIGSTOP); });
 }
 
 }  // namespace

@@ -33,10 +33,13 @@ foreach(cluster IN ITEMS 1:40 3:200 4:60 5:200 7:150)
 endforeach()
 add_test(NAME sim/regression_seeds
   COMMAND decree-sim --seeds-file ${CMAKE_CURRENT_SOURCE_DIR}/regression_seeds.txt --jobs 1)
-set_tests_properties(sim/regression_seeds PROPERTIES LABELS sim TIMEOUT 600)
+# Most of them were found with this workload, and run differently with any other.
+add_test(NAME sim/regression_seeds_basic
+  COMMAND decree-sim --seeds-file ${CMAKE_CURRENT_SOURCE_DIR}/regression_seeds.txt --basic-workload --jobs 1)
+set_tests_properties(sim/regression_seeds sim/regression_seeds_basic PROPERTIES LABELS sim TIMEOUT 600)
 # Clocks that run further apart than the margin must lead to a stale read, and the checker must see it.
 add_test(NAME sim/clocks_beyond_the_margin_are_seen
-  COMMAND decree-sim --seed 1 --runs 6000 --clocks-beyond-margin --jobs 1)
+  COMMAND decree-sim --seed 1 --runs 6000 --clocks-beyond-margin --basic-workload --jobs 1)
 set_tests_properties(sim/clocks_beyond_the_margin_are_seen PROPERTIES
   LABELS sim TIMEOUT 600 PASS_REGULAR_EXPRESSION "history: missed what had been answered before")
 add_test(NAME sim/unknown_fault_is_refused COMMAND decree-sim --faults power-loss,fire)

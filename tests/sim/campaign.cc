@@ -47,6 +47,7 @@ std::string CommandFor(const RunOptions& run, const std::string& faults) {
   command << "decree-sim --seed " << run.seed << " --runs 1 --nodes " << run.nodes << " --faults " << faults
           << " --virtual-seconds " << run.faulty / Seconds(1);
   if (run.clocks_beyond_margin) command << " --clocks-beyond-margin";
+  if (run.basic_workload) command << " --basic-workload";
 #ifdef DECREE_PLANTED_BUGS
   for (const PlantedBug bug : AllPlantedBugs()) {
     if (IsPlanted(bug)) command << " --plant " << PlantedBugName(bug);

@@ -134,7 +134,8 @@ void Oracle::NoteChosen(Slot slot, uint64_t fingerprint, NodeId witness) {
                                        << " has another than before";
 }
 
-void Oracle::OnApplied(NodeId node, std::span<const paxos::SlotCommands> slots, uint64_t digest) {
+void Oracle::OnApplied(NodeId node, std::span<const paxos::SlotCommands> slots,
+                       std::span<const paxos::CommandAnswer> answers, uint64_t digest) {
   for (const paxos::SlotCommands& slot : slots) {
     NoteChosen(slot.slot, Fingerprint(slot), node);
     uint64_t& bytes = bytes_[slot.slot];
@@ -144,6 +145,19 @@ void Oracle::OnApplied(NodeId node, std::span<const paxos::SlotCommands> slots, 
   const Slot last = slots.back().slot;
   const auto [known, is_new] = digests_.try_emplace(last, digest);
   CHECK_EQ(known->second, digest) << "state machine: n" << node << " differs from another replica at slot " << last;
+  FollowInModel(slots, answers);
+}
+
+void Oracle::FollowInModel(std::span<const paxos::SlotCommands> slots, std::span<const paxos::CommandAnswer> answers) {
+  const Slot first = slots.front().slot;
+  CHECK_LE(first, modelled_.Next()) << "slots were applied unseen";
+  for (const paxos::CommandAnswer& answer : answers) {
+    if (answer.slot <= modelled_) continue;
+    v1::CommandResult result;
+    CHECK(result.ParseFromString(answer.bytes));
+    model_.Follow(slots[answer.slot.value() - first.value()].commands[answer.index], result);
+  }
+  modelled_ = std::max(modelled_, slots.back().slot);
 }
 
 void Oracle::OnInstalled(NodeId node, Slot slot, uint64_t digest) {

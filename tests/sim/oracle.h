@@ -13,6 +13,7 @@
 #include "paxos/core/protocol/message.h"
 #include "paxos/core/replica.h"
 #include "tests/sim/event_queue.h"
+#include "tests/support/kv_model.h"
 
 namespace decree::sim {
 
@@ -26,8 +27,9 @@ class Oracle {
   void OnSend(const paxos::Replica& sender, const paxos::Envelope& envelope);
   // A node has recovered from its disk, where it found these votes above its trim point.
   void OnStart(const paxos::Replica& replica, paxos::Slot trim_point, const std::vector<paxos::Vote>& votes);
-  // A node's state machine has taken these slots in; `digest` is over all that it ever did.
-  void OnApplied(paxos::NodeId node, std::span<const paxos::SlotCommands> slots, uint64_t digest);
+  // A node's state machine has taken these slots in, with these answers; `digest` is over all that it ever did.
+  void OnApplied(paxos::NodeId node, std::span<const paxos::SlotCommands> slots,
+                 std::span<const paxos::CommandAnswer> answers, uint64_t digest);
   // A node's state machine has got the state of this slot from another.
   void OnInstalled(paxos::NodeId node, paxos::Slot slot, uint64_t digest);
   // A node has handled its inputs.
@@ -48,6 +50,8 @@ class Oracle {
   uint64_t BytesBetween(paxos::Slot low, paxos::Slot high) const;
   // How many slots anybody has told of.
   size_t chosen() const { return chosen_.size(); }
+  // The keys after all slots that anybody has applied.
+  const check::KvModel& model() const { return model_; }
 
  private:
   using SlotInBallot = std::pair<paxos::Ballot, paxos::Slot>;
@@ -73,6 +77,7 @@ class Oracle {
   void NoteRoster(const paxos::Replica& replica);
   void NoteOwner(const paxos::Ballot& ballot, const paxos::Envelope& envelope);
   void CheckLeases();
+  void FollowInModel(std::span<const paxos::SlotCommands> slots, std::span<const paxos::CommandAnswer> answers);
 
   EventQueue& queue_;
   const bool checks_leases_;
@@ -84,6 +89,8 @@ class Oracle {
   std::map<paxos::Ballot, paxos::Life> owners_;
   std::map<SlotInBallot, paxos::EntryPtr> proposed_;
   std::map<paxos::NodeId, Belief> leases_;
+  check::KvModel model_;
+  paxos::Slot modelled_;  // the last slot that it has followed
   paxos::Roster roster_;
   std::map<paxos::NodeId, paxos::Slot> chosen_index_;  // in the present life
 };

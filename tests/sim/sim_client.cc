@@ -5,6 +5,8 @@
 
 #include <glog/logging.h>
 
+#include "tests/support/random_requests.h"
+
 namespace decree::sim {
 namespace {
 
@@ -85,6 +87,11 @@ void SimClient::SendMalformed() {
 }
 
 void SimClient::Draw(Operation& operation, v1::Command& command) {
+  if ((world_.is_upgraded || !world_.swarm.faults.Has(Fault::kUpgrade)) && DrawsModelled()) {
+    operation.kind = OperationKind::kModelled;
+    command = check::DrawCommand(random_, world_.oracle.model());
+    return;
+  }
   if (random_.Chance(0.04)) return DrawCount(operation, command);
   operation.key = DrawKey();
   const uint64_t dice = random_.Below(100);
@@ -276,7 +283,9 @@ void SimClient::SendWrite(const CallPtr& call, SimNode& node) {
       if (end.kind != paxos::ProposalEnd::Kind::kApplied) {
         return Return(node, [this, call, attempt, kind = end.kind] { OnNoResult(call, attempt, kind); });
       }
-      Return(node, [this, call, attempt, answer = node.ReadAnswer(end.answer)] { OnResult(call, attempt, answer); });
+      const WriteAnswer answer = node.ReadAnswer(end.answer);
+      if (answer.result.has_range()) world_.oracle.model().ExpectDeleted(*node.view(), answer.result);
+      Return(node, [this, call, attempt, answer] { OnResult(call, attempt, answer); });
     });
     NoteLeader(process);
   });
@@ -287,6 +296,11 @@ void SimClient::SendRead(const CallPtr& call, SimNode& node) {
   const std::string key = EntryOf(*call).key;
   const auto answer = [this, call, key, &node] {
     const KeyReading reading = node.ReadKey(key);
+    // A range of the same state is as fresh as the get, which the history judges.
+    if (DrawsModelled()) {
+      world_.trace.Count("range read");
+      world_.oracle.model().ExpectRange(*node.view(), check::DrawRange(random_, world_.oracle.model()));
+    }
     const uint64_t process = node.life();
     Return(node, [this, call, reading, process] { OnReading(call, reading, process); });
   };
@@ -363,6 +377,7 @@ void SimClient::OnEnd(const CallPtr& call, const v1::CommandResult& result, cons
   }
   // Its own settling has overtaken it.
   if (result.refusal() == v1::CommandResult::REFUSAL_SETTLED) return;
+  if (EntryOf(*call).kind == OperationKind::kModelled) return OnModelledEnd(call, result);
   CHECK_EQ(result.refusal(), v1::CommandResult::REFUSAL_NONE)
       << result.ShortDebugString() << " for " << EntryOf(*call) << " session=" << call->command.session()
       << " number=" << call->command.number() << " floor=" << call->command.first_unanswered();
@@ -388,6 +403,19 @@ void SimClient::OnEnd(const CallPtr& call, const v1::CommandResult& result, cons
     seen_[operation.key] = {.value = operation.value, .mod_revision = operation.revision, .version = operation.version};
   }
   world_.trace.Count("write answered");
+  Finish(call, true);
+}
+
+void SimClient::OnModelledEnd(const CallPtr& call, const v1::CommandResult& result) {
+  CHECK_NE(result.refusal(), v1::CommandResult::REFUSAL_BELOW_FLOOR) << EntryOf(*call);
+  ReplayLater(*call, &result);
+  Operation& operation = EntryOf(*call);
+  operation.ending = Ending::kAnswered;
+  operation.returned = Now();
+  operation.revision = result.revision();
+  operation.changed = result.changed();
+  world_.trace.Count(result.refusal() == v1::CommandResult::REFUSAL_NONE ? "modelled write answered"
+                                                                         : "modelled write refused");
   Finish(call, true);
 }
 

@@ -79,6 +79,7 @@ class SimClient {
   void Draw(check::Operation& operation, v1::Command& command);
   void DrawSwap(const std::string& key, check::Operation& operation, v1::Command& command);
   void DrawCount(check::Operation& operation, v1::Command& command);
+  bool DrawsModelled() { return world_.modelled_share > 0 && random_.Chance(world_.modelled_share); }
   std::string DrawKey();
   std::string NewValue();
 
@@ -114,6 +115,7 @@ class SimClient {
   void OnResult(const CallPtr& call, uint32_t attempt, const WriteAnswer& answer);
   // The state machine has judged the write, in this attempt or before.
   void OnEnd(const CallPtr& call, const v1::CommandResult& result, const WriteAnswer& answer);
+  void OnModelledEnd(const CallPtr& call, const v1::CommandResult& result);
   void OnReading(const CallPtr& call, const KeyReading& reading, uint64_t process);
   // Carries an answer from a node to this client; it may be lost.
   void Return(SimNode& node, std::function<void()> deliver);

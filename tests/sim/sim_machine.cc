@@ -66,11 +66,14 @@ Duration SimMachine::Pause() const {
 }
 
 void SimMachine::Apply(std::span<const paxos::SlotCommands> slots, std::vector<paxos::CommandAnswer>* answers) {
-  machine_->Apply(slots, answers);
+  std::vector<paxos::CommandAnswer> given;
+  machine_->Apply(slots, &given);
+  // Before the process can end: these slots may be durable by then, and never be applied here again.
+  on_applied_(slots, given, machine_->digest());
+  if (answers != nullptr) answers->insert(answers->end(), given.begin(), given.end());
   SettleInTime();
   if (const std::function<void()> removal = machine_->TakeRemoval()) removal();
   SettleInTime();
-  on_applied_(slots, machine_->digest());
 }
 
 void SimMachine::BeginCheckpoint() {

@@ -32,8 +32,9 @@ struct WriteAnswer {
 
 class SimMachine final : public paxos::StateMachine {
  public:
-  // Called after every application of slots, with the digest that they led to.
-  using OnApplied = std::function<void(std::span<const paxos::SlotCommands>, uint64_t digest)>;
+  // Called after every application of slots, with their answers and the digest that they led to.
+  using OnApplied =
+      std::function<void(std::span<const paxos::SlotCommands>, std::span<const paxos::CommandAnswer>, uint64_t digest)>;
 
   // Called when a state of another node was installed, with its slot and digest.
   using OnInstalled = std::function<void(paxos::Slot, uint64_t digest)>;
@@ -53,8 +54,8 @@ class SimMachine final : public paxos::StateMachine {
   paxos::LogTime log_time() const override { return machine_->log_time(); }
   uint64_t digest() const override { return machine_->digest() ^ (is_spoilt ? 1 : 0); }
   Duration Pause() const override;
-  void ReadAhead(const paxos::SlotCommands& slot, std::vector<std::function<void()>>& reads) override {
-    machine_->ReadAhead(slot, reads);
+  bool ReadAhead(const paxos::SlotCommands& slot, std::vector<std::function<void()>>& reads) override {
+    return machine_->ReadAhead(slot, reads);
   }
   void Apply(std::span<const paxos::SlotCommands> slots, std::vector<paxos::CommandAnswer>* answers) override;
   std::shared_ptr<const paxos::SnapshotReader> TakeSnapshot() override { return machine_->TakeSnapshot(); }
@@ -66,6 +67,7 @@ class SimMachine final : public paxos::StateMachine {
   // It has come to another state than it should.
   bool is_spoilt = false;
 
+  std::shared_ptr<const kv::View> view() const { return machine_->view(); }
   KeyReading ReadKey(const std::string& key) const;
   // The state machine's answer to a command, as a client gets it.
   WriteAnswer ReadAnswer(const std::string& bytes) const;

@@ -89,7 +89,7 @@ void SimNode::StartProcess() {
   process->machine = std::make_unique<SimMachine>(
       files_, paxos::EncodeOwner(process->log->identity()), world_.swarm.has_narrow_disks,
       world_.swarm.faults.Has(Fault::kSlowStore),
-      [this](auto slots, uint64_t digest) { world_.oracle.OnApplied(id_, slots, digest); },
+      [this](auto slots, auto answers, uint64_t digest) { world_.oracle.OnApplied(id_, slots, answers, digest); },
       [this](paxos::Slot slot, uint64_t digest) {
         world_.trace.Count("snapshot installed");
         // The log is cut off next.

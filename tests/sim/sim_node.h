@@ -38,6 +38,8 @@ struct World {
   check::History history;
   // Nodes use what only the newest version of the program understands.
   bool is_upgraded = false;
+  // How many of the clients' operations are of the kinds that the model alone judges.
+  double modelled_share = 0;
   // Called when a node has begun to lead.
   std::function<void(const SimNode& leader)> on_new_leader = [](const SimNode&) {};
 
@@ -98,6 +100,7 @@ class SimNode final : private paxos::Transport {
   KeyReading ReadKey(const std::string& key) const { return process_->machine->ReadKey(key); }
   // The answer of the state machine, now, as a client gets it. Only while the process is up.
   WriteAnswer ReadAnswer(const std::string& bytes) const { return process_->machine->ReadAnswer(bytes); }
+  std::shared_ptr<const kv::View> view() const { return process_->machine->view(); }
   uint64_t digest() const { return process_->machine->digest(); }
 
   // ---- Faults ----

@@ -31,6 +31,7 @@ class Simulation {
         random_(options.seed * 2 + options.nodes),
         world_(options.trace, !options.clocks_beyond_margin) {
     world_.swarm = Swarm::Draw(options.seed, random_, options.nodes, options.faults, options.clocks_beyond_margin);
+    if (!options.basic_workload) world_.modelled_share = 0.2 * static_cast<double>(Random(options.seed).Below(4));
     world_.network =
         std::make_unique<Network>(world_.queue, world_.trace, random_.Fork(), [this](const paxos::Envelope& envelope) {
           // One that was added may not have been started yet.
@@ -256,7 +257,9 @@ class Simulation {
     const Duration limit = Seconds(30) + SnapshotTime();
     CHECK(RunUntil(quiet, limit)) << "an operation does not end; " << Describe();
     std::set<std::string> keys;
-    for (const check::Operation& operation : world_.history) keys.insert(operation.key);
+    for (const check::Operation& operation : world_.history) {
+      if (operation.kind != check::OperationKind::kModelled) keys.insert(operation.key);
+    }
     size_t waiting = keys.size();
     for (const std::string& key : keys) last_client_->ReadAtLast(key, [&] { --waiting; });
     CHECK(RunUntil([&] { return waiting == 0; }, limit)) << "a read does not end; " << Describe();

@@ -20,6 +20,7 @@ struct RunOptions {
   std::optional<FaultSet> faults;  // exactly these; each seed draws its own if it is not set
   bool trace = false;
   bool clocks_beyond_margin = false;  // leases then prove nothing; only the history is judged
+  bool basic_workload = false;        // only puts, gets, deletes and swaps
 };
 
 struct RunResult {

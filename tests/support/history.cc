@@ -15,6 +15,8 @@ const char* KindName(OperationKind kind) {
       return "get";
     case OperationKind::kStaleGet:
       return "stale-get";
+    case OperationKind::kModelled:
+      return "modelled write";
   }
   return "?";
 }

@@ -14,7 +14,9 @@
 
 namespace decree::check {
 
-enum class OperationKind { kPut, kDelete, kCompareAndSwap, kGet, kStaleGet };
+// kModelled is any write to keys that no other kind touches. The model judges its result (kv_model.h), and the history
+// its place in time.
+enum class OperationKind { kPut, kDelete, kCompareAndSwap, kGet, kStaleGet, kModelled };
 
 enum class Ending {
   kAnswered,

@@ -53,6 +53,7 @@ class KeyModel {
     switch (operation.kind) {
       case OperationKind::kGet:
       case OperationKind::kStaleGet:
+      case OperationKind::kModelled:
         return state;
       case OperationKind::kPut:
         return Written(operation, state);
@@ -363,7 +364,7 @@ Verdict CheckLinearizable(const History& history, uint64_t steps_max) {
 
   std::map<std::string, std::vector<const Operation*>> by_key;
   for (const Operation& operation : history) {
-    if (operation.kind == OperationKind::kStaleGet) continue;
+    if (operation.kind == OperationKind::kStaleGet || operation.kind == OperationKind::kModelled) continue;
     if (operation.ending == Ending::kNotExecuted) continue;
     if (!operation.IsAnswered() && !operation.IsWrite()) continue;
     by_key[operation.key].push_back(&operation);

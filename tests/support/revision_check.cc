@@ -64,15 +64,22 @@ class RevisionCheck {
         Fail("the value was used twice, which this check cannot judge", operation);
       }
       if (!operation.IsAnswered() || !operation.changed) continue;
+      if (operation.kind == OperationKind::kModelled) {
+        TakeRevision(operation, operation.revision);
+        continue;
+      }
       const bool deletes = operation.kind == OperationKind::kDelete;
       if (!deletes && operation.version == 0) Fail("a write without a version", operation);
       AddChange(operation, operation.revision, {.operation = &operation, .version = deletes ? 0 : operation.version});
     }
   }
 
+  void TakeRevision(const Operation& source, uint64_t revision) {
+    if (!all_changes_.try_emplace(revision, &source).second) Fail("two changes share a revision", source);
+  }
+
   void AddChange(const Operation& source, uint64_t revision, const Change& change) {
-    const auto [found, is_new] = all_changes_.try_emplace(revision, change.operation);
-    if (!is_new) Fail("two changes share a revision", source);
+    TakeRevision(source, revision);
     keys_[source.key].changes.try_emplace(revision, change);
   }
 

@@ -66,10 +66,11 @@ check paxos/node 'paxos/(base|core|log|node)/|absl/' "$grpc|$leveldb|$proto"
 check kv 'kv/|decree/v1/|paxos/(base|fs)/|absl/|leveldb/' \
   "$grpc"
 in_kv() {  # ROOM ROOMS-IT-MAY-INCLUDE
-  check "kv/$1" "kv/(($2)/|limits\.h)|decree/v1/|paxos/(base|fs)/|absl/|leveldb/" ""
+  check "kv/$1" "kv/(($2)/|(limits|key_range)\.h)|decree/v1/|paxos/(base|fs)/|absl/|leveldb/" ""
 }
 in_kv store 'store'
 in_kv keys 'store|keys'
+in_kv operations 'store|keys|operations'
 in_kv sessions 'store|keys|sessions'
 in_kv history 'store|keys|history'
 in_kv snapshot 'store|keys|snapshot'
@@ -77,7 +78,7 @@ check bench 'bench/|rpc/|kv/|paxos/|decree/v1/|etcd/|absl/|grpc' ""
 check rpc 'rpc/|kv/|paxos/|decree/v1/|absl/|grpc' "$leveldb"
 
 # What stands at the top of rpc/ for all rooms.
-shared='rpc/(channel_arguments|failure|history_limits|host_port|leader_hint|pipelined_methods|printable|recent_problems|version)\.h|decree/v1/|absl/|grpc|paxos/base/'
+shared='rpc/(channel_arguments|failure|history_limits|host_port|leader_hint|pipelined_methods|printable|range_pages|recent_problems|version)\.h|decree/v1/|absl/|grpc|paxos/base/'
 check rpc/loop "rpc/loop/|$shared" "$leveldb"
 check rpc/port "rpc/(port|loop)/|$shared" "$leveldb"
 check rpc/peer "rpc/(loop|peer)/|paxos/|$shared" "$leveldb"
@@ -88,6 +89,6 @@ check rpc/process "rpc/(process|options)/|$shared" "$leveldb|grpc"
 check rpc/client "rpc/client/|rpc/loop/(event|tag_order)\.h|$shared" "$leveldb"
 check rpc/directory "rpc/(directory|options|backup)/|rpc/loop/|rpc/client/client\.h|kv/|paxos/|$shared" "$leveldb|grpc"
 check rpc/backup "rpc/backup/|$shared" "$leveldb|grpc"
-check rpc/cli "rpc/(cli|options|backup)/|rpc/client/client\.h|kv/limits\.h|$shared" "$leveldb|grpc"
+check rpc/cli "rpc/(cli|options|backup)/|rpc/client/(client|range_reader)\.h|kv/(limits|key_range)\.h|$shared" "$leveldb|grpc"
 
 exit "$violations"

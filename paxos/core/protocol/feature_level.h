@@ -27,9 +27,11 @@ struct FeatureLevel {
 // Since 0.2.0: a leader may have several slots in flight. That is safe only if whoever leads next closes them all, the
 // ones that it cannot see too (rule 2), which 0.1.0 does not.
 inline constexpr uint32_t kPipeliningLevel = 2;
+// Since 0.3.0: the state machine has guards, counters, appends, conditional deletes and deletes of ranges.
+inline constexpr uint32_t kGuardsLevel = 3;
 
 // What this program speaks: all levels up to this one.
-inline constexpr uint32_t kSpokenLevel = kPipeliningLevel;
+inline constexpr uint32_t kSpokenLevel = kGuardsLevel;
 
 // kFailedPrecondition: what to install where the cluster has come to this level, and the program is too old for it.
 Status NeedsNewerVersion(const FeatureLevel& level);

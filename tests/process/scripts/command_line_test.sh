@@ -244,6 +244,49 @@ cp "$work/del.out" "$work/out" && cp "$work/del.err" "$work/err"
 says "interrupted (deleted 0 keys)"
 expect 0 decree list users/ --count && [ "$(cat "$work/out")" = 2 ]
 
+# ---- Counters, guards, ranges ----
+prints() { [ "$(cat "$work/out")" = "$1" ] || fail "printed \"$(cat "$work/out")\" instead of \"$1\""; }
+expect 0 decree incr n/a && prints 1
+expect 0 decree incr n/a 010 --json && says '"new":11,.*"old":1,'
+expect 4 decree incr n/a -12 --min 0 && says "the counter is at 11"
+expect 4 decree incr n/a --max 11 --json && says '"current":11' && says REASON_OUT_OF_BOUNDS
+expect 2 decree incr n/a 9223372036854775808 && says "no whole number"
+expect 0 decree max n/a 5 && prints 11
+expect 0 decree min n/a -5 --previous && prints $'-5\nn/a\t11'
+expect 0 decree append n/b one && says "length 3"
+expect 0 decree append n/b two --json && says '"new_length":6,.*"old_length":3'
+expect 4 decree append n/b s --length-max 6 && says "has 6 bytes"
+expect 4 decree incr n/b && says "not a decimal number"
+expect 0 decree cas n/c c --expect-version 0
+
+token=$(decree put 'lock@home' me --if-absent | tr -dc 0-9)
+expect 4 decree put lock@home you --if-absent && prints me
+expect 0 decree put n/c C --guard "lock@home@$token" --previous && says $'^n/c\tc$'
+expect 4 decree put n/c x --guard lock@home@0 && says "created at revision $token"
+expect 4 decree del lock@home --expect you && prints me
+expect 0 decree del lock@home --expect me --previous && says $'^lock@home\tme$'
+for write in "put n/c x" "put n/d x --if-absent" "cas n/c x --expect C" "del n/c" "del n/c --expect C" "incr n/a" \
+  "max n/a 9" "min n/a -9" "append n/b x" "del --prefix n/ --yes"; do
+  expect 4 decree $write --guard "lock@home@$token" && says "its key does not exist"
+done
+expect 2 decree put n/c x --guard lock && says KEY@REVISION
+expect 2 decree del n/a n/b --expect x && says "exactly one KEY"
+expect 2 decree del --prefix n/ --yes --expect x && says "exactly one KEY"
+expect 4 decree del n/c --expect ""
+
+expect 0 decree list n/ --reverse --limit 2 && prints $'n/c\tC\nn/b\tonetwo'
+expect 0 decree list n/ --sort value --keys-only && prints $'n/a\nn/c\nn/b'
+expect 0 decree list n/ --min-mod-revision "$token" && prints $'n/c\tC'
+expect 0 decree count n/ --range n/b "" && prints 2
+expect 2 decree del --yes --range n/a && says "needs 2 values"
+expect 0 decree del --range n/a n/c --yes --previous && prints $'n/a\t-5\nn/b\tonetwo\ndeleted 2 keys'
+seq -f $'many/%05g\tv' 25000 | decree import - >/dev/null
+expect 0 decree count many/ && prints 25000
+expect 0 decree count many/ --limit 21000 && prints 21000
+expect 0 decree list many/ --reverse --keys-only && seq -f many/%05g 25000 -1 1 | cmp - "$work/out"
+expect 4 decree list many/ --sort version && says "too many to sort"
+expect 0 decree del --prefix many/ --yes && says "deleted 25000 keys, in 3 parts"
+
 # ---- Alarms (what raises them is tested elsewhere) ----
 expect 0 decree alarm list && says "no alarms"
 expect 0 decree alarm list --json && [ "$(cat "$work/out")" = "[]" ]
@@ -251,9 +294,9 @@ expect 0 decree alarm clear && says "no alarms"
 expect 2 decree alarm
 
 # ---- Upgrades ----
-expect 0 decree upgrade finish --dry-run && says "Nothing was changed" && says "speaks feature level 2"
-expect 0 decree upgrade finish && says "Every member speaks feature level 2"
-expect 0 decree upgrade finish --json && says '"feature_level":2'
+expect 0 decree upgrade finish --dry-run && says "Nothing was changed" && says "speaks feature level 3"
+expect 0 decree upgrade finish && says "Every member speaks feature level 3"
+expect 0 decree upgrade finish --json && says '"feature_level":3'
 expect 2 decree upgrade
 
 # ---- One command takes one slot of the log ----
@@ -264,7 +307,7 @@ expect 0 decree put colour blue
 
 # ---- Every example of every --help is a command that there is ----
 cd "$work"
-for command in alarm put get del cas export health import leader list outcome status; do
+for command in alarm put get del cas incr max min append count export health import leader list outcome status; do
   "$DECREE_BIN/decree" "$command" --help | sed '1,/^Examples:/d; s/^  //' >"$work/examples"
   [ -s "$work/examples" ] || fail "$command --help has no examples"
   while read -r example; do

@@ -7,8 +7,12 @@ decree_test(NAME kv_test LABEL unit
     full_disk_test.cc
     key_codec_test.cc
     key_index_test.cc
+    key_operations_test.cc
+    key_range_test.cc
+    needs_test.cc
     newest_records_test.cc
     overlay_test.cc
+    range_query_test.cc
     range_scan_test.cc
     received_state_test.cc
     record_cache_test.cc

@@ -37,24 +37,24 @@ TEST(CommandTest, BytesFromOutsideAreParsedOrRefused) {
   EXPECT_FALSE(CheckCommand(*ParseCommand("")).ok());
 }
 
-TEST(CommandTest, WhatItLooksUpIsFoundInItsBytes) {
-  const std::string put = PutCommand("k1", "v");
-  ASSERT_TRUE(FindLookup(put).has_value());
-  EXPECT_EQ(FindLookup(put)->key, "k1");
-  EXPECT_FALSE(FindLookup(put)->value_bytes.has_value());
-  const std::string del = InSession(7, 1, 1, DeleteCommand("k2"));
-  EXPECT_EQ(FindLookup(del)->key, "k2");
-  v1::Command command = SwapCommand("k3", "new");
-  command.mutable_compare_and_swap()->set_expected_value("older");
-  const std::string swap = command.SerializeAsString();
-  EXPECT_EQ(FindLookup(swap)->key, "k3");
-  EXPECT_EQ(FindLookup(swap)->value_bytes, 5u);
-  for (size_t size = 0; size < swap.size(); ++size) {
-    FindLookup(std::string_view(swap).substr(0, size));  // No byte behind it is read.
-  }
-  EXPECT_FALSE(FindLookup(OpenSessionCommand()).has_value());
-  EXPECT_FALSE(FindLookup(CompactCommand(3)).has_value());
-  EXPECT_FALSE(FindLookup("\xff\xff\xff\xff").has_value());
+TEST(CommandTest, WhatMakesNoSenseIsNamed) {
+  const auto problem = [](const std::string& text) { return CheckCommand(FromText<v1::Command>(text)).ToString(); };
+  EXPECT_THAT(problem("delete_range {}"), HasSubstr("no first, end or prefix"));
+  EXPECT_THAT(problem("delete_range {prefix: 'a' keys_max: 10001}"), HasSubstr("keys_max is 10001"));
+  EXPECT_THAT(problem("delete_range {prefix: 'a' bytes_max: 1048577}"), HasSubstr("bytes_max is 1048577"));
+  EXPECT_THAT(problem("delete_range {end: '" + std::string(4097, 'k') + "'}"), HasSubstr("4097 bytes"));
+  EXPECT_THAT(problem("compare_and_delete {key: 'k'}"), HasSubstr("names what it expects"));
+  EXPECT_THAT(problem("counter {key: 'k' min: 1 max: 0}"), HasSubstr("above max"));
+  EXPECT_THAT(problem("counter {add: 1}"), HasSubstr("the key is empty"));
+  EXPECT_THAT(problem("append {key: 'k' length_max: 1048577}"), HasSubstr("length_max is 1048577"));
+  EXPECT_THAT(problem("guard {} put {key: 'k'}"), HasSubstr("guard: the key is empty"));
+}
+
+TEST(CommandTest, DeletesOfAllKindsGoOnWhenDisksAreFull) {
+  for (const char* text : {"delete {}", "delete_range {}", "compare_and_delete {}"})
+    EXPECT_FALSE(MayAddToKeys(FromText<v1::Command>(text))) << text;
+  for (const char* text : {"put {}", "counter {}", "append {}"})
+    EXPECT_TRUE(MayAddToKeys(FromText<v1::Command>(text))) << text;
 }
 
 }  // namespace

@@ -11,6 +11,7 @@
 
 #include "kv/state_machine.h"
 #include "tests/support/contained_file_system.h"
+#include "tests/support/from_text.h"
 #include "tests/support/manual_env.h"
 #include "tests/support/simulated_file_system.h"
 
@@ -19,6 +20,8 @@ namespace decree::kv {
 inline constexpr char kDataPath[] = "data";
 inline constexpr char kStorePath[] = "data/store";
 inline constexpr char kOwner[] = "n1";
+
+inline std::string CommandOf(const std::string& text) { return FromText<v1::Command>(text).SerializeAsString(); }
 
 inline std::string PutCommand(const std::string& key, const std::string& value, bool return_previous = false) {
   v1::Command command;
@@ -130,6 +133,8 @@ class OpenStore {
   paxos::LogTime log_time;
   // What the next slot brings.
   std::string configuration;
+  // As a running node does, and one that replays its log does not.
+  bool reads_ahead = false;
 
   // Applies one slot with these commands.
   std::vector<v1::CommandResult> Apply(const std::vector<std::string>& commands) {
@@ -138,6 +143,9 @@ class OpenStore {
     const std::string brought = std::exchange(configuration, "");
     slot.configuration = brought;
     std::vector<paxos::CommandAnswer> answers;
+    std::vector<std::function<void()>> reads;
+    if (reads_ahead) CHECK(machine_->ReadAhead(slot, reads));
+    for (const auto& read : reads) read();
     machine_->Apply({&slot, 1}, &answers);
     env_.RunScheduled();
     std::vector<v1::CommandResult> results;

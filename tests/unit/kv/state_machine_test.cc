@@ -144,7 +144,8 @@ TEST_F(StateMachineTest, AnyBytesAreKeysAndValues) {
 TEST_F(StateMachineTest, WhatIsNoCommandIsRefusedAndChangesNothing) {
   v1::Command guarded;
   guarded.mutable_put()->set_key("k");
-  guarded.set_guard(5);
+  guarded.mutable_guard()->set_key("lock");
+  guarded.mutable_guard()->set_create_revision(5);
   v1::Command in_session = guarded;
   in_session.clear_guard();
   in_session.set_session(9);

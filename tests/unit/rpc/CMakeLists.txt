@@ -24,7 +24,7 @@ decree_test(NAME rpc_test LABEL unit
     kv/commands_test.cc
     kv/kv_service_test.cc
     kv/request_batch_test.cc
-    kv/scan_line_test.cc
+    kv/fair_line_test.cc
     loop/admission_test.cc
     loop/ages_test.cc
     loop/answer_batches_test.cc

@@ -106,5 +106,17 @@ TEST_F(ApplyQueueTest, NotTooMuchIsReadAtOnce) {
   EXPECT_EQ(asked, 1 + 4);
 }
 
+TEST_F(ApplyQueueTest, ASlotMayWantAllBeforeItAppliedBeforeAnythingIsRead) {
+  machine_.reads_next_only = true;
+  machine_.needs_disk = [](Slot slot) { return slot.value() % 3 == 0; };
+  machine_.on_read = [&](Slot slot) { EXPECT_EQ(slot, machine_.applied().Next()); };
+  Add(7);
+  EXPECT_THAT(TakeAll(), ElementsAre(2));
+  EXPECT_EQ(ReadAll(), 1u);
+  EXPECT_THAT(TakeAll(), ElementsAre(3));
+  EXPECT_EQ(ReadAll(), 1u);
+  EXPECT_THAT(TakeAll(), ElementsAre(2));
+}
+
 }  // namespace
 }  // namespace decree::paxos

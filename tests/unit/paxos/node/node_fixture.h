@@ -29,8 +29,11 @@ class EchoMachine final : public StateMachine {
   LogTime log_time() const override { return {}; }
   uint64_t digest() const override { return commands.size(); }
   Duration Pause() const override { return is_full ? Duration::max() : pause; }
-  void ReadAhead(const SlotCommands& slot, std::vector<std::function<void()>>& reads) override {
-    if (needs_disk(slot.slot)) reads.emplace_back([this, slot = slot.slot] { on_read(slot); });
+  bool ReadAhead(const SlotCommands& slot, std::vector<std::function<void()>>& reads) override {
+    if (!needs_disk(slot.slot)) return true;
+    if (reads_next_only && slot.slot != applied_.Next()) return false;
+    reads.emplace_back([this, slot = slot.slot] { on_read(slot); });
+    return true;
   }
   void Apply(std::span<const SlotCommands> slots, std::vector<CommandAnswer>* answers) override {
     for (const SlotCommands& slot : slots) {
@@ -62,6 +65,7 @@ class EchoMachine final : public StateMachine {
 
   std::vector<std::string> commands;
   size_t answered = 0;
+  bool reads_next_only = false;
   bool is_full = false;
   Duration pause = Duration::zero();
   std::function<bool(Slot)> needs_disk = [](Slot) { return false; };

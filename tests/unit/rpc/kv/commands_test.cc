@@ -48,9 +48,10 @@ TEST(CommandsTest, ASwapSaysWhatItExpects) {
   request.set_expected_absent(false);
   EXPECT_THAT(WhatIsWrong(request), HasSubstr("expected_absent is false"));
   request.set_expected_version(0);
-  EXPECT_THAT(WhatIsWrong(request), HasSubstr("no key has version or revision 0"));
+  EXPECT_TRUE(MakeCommand(request).compare_and_swap().expected_absent());
   request.set_expected_mod_revision(0);
-  EXPECT_THAT(WhatIsWrong(request), HasSubstr("use expected_absent"));
+  EXPECT_TRUE(MakeCommand(request).compare_and_swap().expected_absent());
+  request.set_key("k");
   request.set_expected_value("old");
   v1::CompareAndSwapRequest by_value = request;
   EXPECT_EQ(MakeCommand(by_value).compare_and_swap().expected_value(), "old");

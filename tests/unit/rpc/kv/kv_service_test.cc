@@ -101,6 +101,18 @@ TEST_F(KvServiceTest, AReadTellsWhatIsThereAndWhichPromiseWasKept) {
   EXPECT_EQ(node_.kv().stale_reads(), 1u);
 }
 
+TEST_F(KvServiceTest, WhatOlderMembersWouldNotUnderstandIsNotProposed) {
+  v1::PutRequest put = MakePut("k", "v");
+  put.mutable_header()->mutable_guard()->set_key("lock");
+  EXPECT_THAT(Put(put).status.error_message(), HasSubstr("needs feature level 3"));
+  v1::AddRequest add;
+  add.set_key("k");
+  EXPECT_THAT(Ask<v1::CounterResponse>("Add", add).status.error_message(), HasSubstr("decree upgrade finish"));
+  v1::PutIfAbsentRequest create;
+  create.set_key("k");
+  EXPECT_TRUE(Ask<v1::PutIfAbsentResponse>("PutIfAbsent", create).response.created()) << "in the log it is a swap";
+}
+
 uint64_t ReadBeside() {
   const auto counts = RareCase::Counts();
   return counts.at("a get was read beside the loop") + counts.at("a previous record was read beside the loop");

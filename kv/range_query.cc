@@ -1,0 +1,133 @@
+#include "kv/range_query.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace decree::kv {
+namespace {
+
+using v1::RangeRequest;
+
+// What a key adds to a message beside the bytes of key and value.
+constexpr size_t kKeyOverheadBytes = 32;
+// How many scans may look for the keys that are to be sorted.
+constexpr int kSortScansMax = 5;
+
+bool IsBetween(uint64_t revision, uint64_t min, uint64_t max) {
+  return revision >= min && (max == 0 || revision <= max);
+}
+
+bool IsBefore(RangeRequest::Sort sort, const KeyRecord& left, const KeyRecord& right) {
+  switch (sort) {
+    case RangeRequest::SORT_VERSION:
+      return left.counters.version < right.counters.version;
+    case RangeRequest::SORT_CREATE_REVISION:
+      return left.counters.create_revision < right.counters.create_revision;
+    case RangeRequest::SORT_MOD_REVISION:
+      return left.counters.modified.main < right.counters.modified.main;
+    default:
+      return left.value < right.value;
+  }
+}
+
+class RangeQuery {
+ public:
+  RangeQuery(const View& view, const RangeRequest& request, v1::RangeResponse& page)
+      : view_(view), request_(request), page_(page) {}
+
+  Status ReadByKey() {
+    const auto needs_value = [this](const KeyCounters& counters) { return HasValues() && Matches(counters); };
+    const auto visit = [this](std::string_view key, KeyRecord record) {
+      return !Matches(record.counters) || Take(key, std::move(record));
+    };
+    ASSIGN_OR_RETURN(std::optional<std::string> next,
+                     view_.Scan(RangeOf(request_), page_.revision(), visit,
+                                {.is_reverse = request_.reverse(), .needs_value = needs_value}));
+    if (next.has_value()) page_.set_next(*std::move(next));
+    return OkStatus();
+  }
+
+  Status ReadSorted() {
+    ASSIGN_OR_RETURN(std::vector<Match> matches, FindAll());
+    std::stable_sort(matches.begin(), matches.end(), [this](const Match& left, const Match& right) {
+      return IsBefore(request_.sort(), left.record, right.record);
+    });
+    if (request_.reverse()) std::reverse(matches.begin(), matches.end());
+    for (size_t i = request_.skip(); i < matches.size() && page_.next().empty(); ++i) {
+      auto& [key, record] = matches[i];
+      if (HasValues() && !IsByValue()) record = view_.RecordWith(key, record.counters);
+      if (!Take(key, std::move(record))) page_.set_next(key);
+    }
+    return OkStatus();
+  }
+
+ private:
+  struct Match {
+    std::string key;
+    KeyRecord record;  // with its value only if that is what it is sorted by
+  };
+
+  bool HasValues() const { return !request_.keys_only() && !request_.count_only(); }
+  bool IsByValue() const { return request_.sort() == RangeRequest::SORT_VALUE; }
+  bool Matches(const KeyCounters& counters) const {
+    return IsBetween(counters.create_revision, request_.min_create_revision(), request_.max_create_revision()) &&
+           IsBetween(counters.modified.main, request_.min_mod_revision(), request_.max_mod_revision());
+  }
+
+  // Adds a key to the page. False if that is full.
+  bool Take(std::string_view key, KeyRecord record) {
+    if (page_.count() == LimitOf(request_.limit(), request_.count_only() ? SIZE_MAX : kBudgetKeys)) return false;
+    if (!request_.count_only()) {
+      if (!HasValues()) std::string().swap(record.value);
+      bytes_ += key.size() + record.value.size() + kKeyOverheadBytes;
+      if (page_.count() > 0 && bytes_ > LimitOf(request_.page_bytes(), kBudgetBytes)) return false;
+      *page_.add_kvs() = ToKeyValue(key, std::move(record));
+    }
+    page_.set_count(page_.count() + 1);
+    return true;
+  }
+
+  // All keys that match, in their own order.
+  StatusOr<std::vector<Match>> FindAll() const {
+    std::vector<Match> matches;
+    size_t bytes = 0;
+    const auto fits = [&] { return matches.size() <= 1 || (matches.size() <= kBudgetKeys && bytes <= kBudgetBytes); };
+    const auto needs_value = [this](const KeyCounters& counters) { return IsByValue() && Matches(counters); };
+    const auto visit = [&](std::string_view key, KeyRecord record) {
+      if (!Matches(record.counters)) return true;
+      if (!IsByValue()) std::string().swap(record.value);
+      bytes += key.size() + record.value.size();
+      matches.push_back({.key = std::string(key), .record = std::move(record)});
+      return fits();
+    };
+    KeyRange left = RangeOf(request_);
+    for (int scans = 0; scans < kSortScansMax && fits(); ++scans) {
+      ASSIGN_OR_RETURN(std::optional<std::string> next,
+                       view_.Scan(left, page_.revision(), visit, {.needs_value = needs_value}));
+      if (!next.has_value()) return matches;
+      left.first = *std::move(next);
+    }
+    const std::string excess = fits() ? StrCat(kSortScansMax * kStepsMax, " keys and changes to look through")
+                                      : StrCat(kBudgetKeys, " keys or ", kBudgetBytes, " bytes");
+    return absl::FailedPreconditionError(StrCat("the range has more than ", excess,
+                                                ", too many to sort; narrow it, or read it in the order of its keys"));
+  }
+
+  const View& view_;
+  const RangeRequest& request_;
+  v1::RangeResponse& page_;
+  size_t bytes_ = 0;  // of the page
+};
+
+}  // namespace
+
+Status ReadPage(const View& view, const RangeRequest& request, v1::RangeResponse& page) {
+  page.set_revision(request.revision() == 0 ? view.state().revision : request.revision());
+  RangeQuery query(view, request, page);
+  return request.sort() == RangeRequest::SORT_KEY ? query.ReadByKey() : query.ReadSorted();
+}
+
+}  // namespace decree::kv

@@ -1,0 +1,59 @@
+#include "rpc/cli/syntax/arguments.h"
+
+#include "rpc/cli/line_format.h"
+#include "rpc/options/checks.h"
+
+namespace decree::rpc::cli {
+
+CLI::App* AddCommand(CLI::App& app, const char* name, const char* what, const std::vector<std::string>& examples) {
+  CLI::App* const command = app.add_subcommand(name, what);
+  command->fallthrough();
+  std::string footer("The options of `decree --help` may follow too.\n\nExamples:");
+  for (const std::string& example : examples) footer += "\n  " + example;
+  command->footer(footer);
+  return command;
+}
+
+void AddRead(CLI::App& command, v1::ReadMode& read) {
+  const auto set = [&read](const std::string& mode) {
+    read = mode == "stale" ? v1::READ_MODE_STALE : v1::READ_MODE_LINEARIZABLE;
+  };
+  command
+      .add_option_function<std::string>("--read", set,
+                                        "linearizable: the latest write is seen; stale: any node answers at once")
+      ->default_str("linearizable")
+      ->check(OneOf({"linearizable", "stale"}));
+}
+
+void AddRevision(CLI::App& command, uint64_t& revision) {
+  command.add_option("--revision", revision, "The keys as they were at this revision; default: as they are now")
+      ->check(AtLeast(1));
+}
+
+// Keys are written everywhere as `list` prints them, so that what it prints can be given to the other commands.
+CLI::Validator Unescaped() {
+  const auto unescape = [](std::string& text) {
+    StatusOr<std::string> bytes = Unescape(text);
+    if (!bytes.ok()) return std::string(bytes.status().message());
+    text = *std::move(bytes);
+    return std::string();
+  };
+  return CLI::Validator(unescape, "");
+}
+
+constexpr char kEscapes[] = "; \\\\ \\t \\n \\xHH in it stand for bytes";
+
+CLI::Option* AddKey(CLI::App& command, std::string& key, const std::string& what) {
+  return command.add_option("KEY", key, what + kEscapes)->transform(Unescaped());
+}
+
+// CLI11 would turn {} into an empty list, so take the option's results instead of `keys`.
+CLI::Option* AddKeys(CLI::App& command, std::vector<std::string>& keys) {
+  return command.add_option("KEY", keys, StrCat("One or several", kEscapes))->transform(Unescaped());
+}
+
+CLI::Option* AddPrefix(CLI::App& command, const char* name, std::string& prefix, const std::string& what) {
+  return command.add_option(name, prefix, what + kEscapes)->transform(Unescaped());
+}
+
+}  // namespace decree::rpc::cli

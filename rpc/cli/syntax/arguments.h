@@ -1,0 +1,63 @@
+#pragma once
+// The syntax of `decree`: which commands and options there are, and what is run for each.
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include <CLI/CLI.hpp>
+
+#include "rpc/cli/commands.h"
+#include "rpc/cli/export.h"
+#include "rpc/client/client.h"
+
+namespace decree::rpc::cli {
+
+// The parsed command line.
+struct Arguments {
+  std::vector<std::string> endpoints{"127.0.0.1:7001", "127.0.0.1:7002", "127.0.0.1:7003"};
+  Duration timeout = Seconds(5);
+  Output output;
+
+  std::string key;
+  std::vector<std::string> keys;
+  std::string value;
+  v1::ReadMode read = v1::READ_MODE_LINEARIZABLE;
+  std::string file;
+  bool verifies = false;
+  uint64_t from_line = 1;
+  ExportRequest export_request;
+  v1::RequestHeader header;  // with the guard
+  bool tells_previous = false;
+  bool is_sure = false;
+  uint64_t session = 0;
+  uint64_t number = 0;
+  bool settle = false;
+  Duration watch = Seconds(2);
+  uint32_t node = 0;
+  uint32_t by = 0;
+  std::string peer_address;
+  std::string client_address;
+  v1::ChangeMembersRequest change;
+  // A session takes two slots of the log beside those of its writes, which is worth it for many.
+  bool has_session = false;
+  std::function<int(Client&)> run;
+};
+
+// `arguments` must outlive `app`.
+void AddKeyCommands(CLI::App& app, Arguments& arguments);
+void AddFileCommands(CLI::App& app, Arguments& arguments);
+void AddClusterCommands(CLI::App& app, Arguments& arguments);
+
+// ---- What commands share ----
+
+CLI::App* AddCommand(CLI::App& app, const char* name, const char* what, const std::vector<std::string>& examples);
+void AddRead(CLI::App& command, v1::ReadMode& read);
+void AddRevision(CLI::App& command, uint64_t& revision);
+CLI::Option* AddKey(CLI::App& command, std::string& key, const std::string& what);
+CLI::Option* AddKeys(CLI::App& command, std::vector<std::string>& keys);
+CLI::Option* AddPrefix(CLI::App& command, const char* name, std::string& prefix, const std::string& what);
+CLI::Validator Unescaped();
+
+}  // namespace decree::rpc::cli

@@ -1,0 +1,304 @@
+// The syntax of the commands that read and write keys.
+
+#include <algorithm>
+#include <charconv>
+#include <limits>
+#include <memory>
+#include <utility>
+
+#include "kv/limits.h"
+#include "rpc/cli/ranges.h"
+#include "rpc/cli/syntax/arguments.h"
+#include "rpc/cli/writes.h"
+#include "rpc/options/checks.h"
+
+namespace decree::rpc::cli {
+namespace {
+
+// ---- Options ----
+
+// CLI11 would read 010 as octal, and a number that is too large as the largest.
+template <typename Number>
+Number ParseDecimal(const std::string& option, const std::string& text) {
+  Number number = 0;
+  const char* const end = text.data() + text.size();
+  const std::from_chars_result parsed = std::from_chars(text.data(), end, number);
+  if (parsed.ec == std::errc() && parsed.ptr == end) return number;
+  using Limits = std::numeric_limits<Number>;
+  throw CLI::ValidationError(option,
+                             StrCat("\"", text, "\" is no whole number from ", Limits::min(), " to ", Limits::max()));
+}
+
+template <typename Number>
+CLI::Option* AddNumber(CLI::App& command, const std::string& name, std::function<void(Number)> set, const char* what) {
+  const auto parse = [name, set](const std::string& text) { set(ParseDecimal<Number>(name, text)); };
+  return command.add_option_function<std::string>(name, parse, what)->type_name("NUMBER");
+}
+
+// An option that sets a field of a request.
+template <typename Request, typename Number>
+CLI::Option* AddField(CLI::App& command, const char* name, Request& request, void (Request::*set)(Number),
+                      const char* what) {
+  return AddNumber<Number>(
+      command, name, [&request, set](Number number) { (request.*set)(number); }, what);
+}
+
+void AddGuard(CLI::App& command, Arguments& arguments) {
+  const auto set = [&arguments](const std::string& text) {
+    const size_t at = text.rfind('@');
+    if (at == std::string::npos) throw CLI::ValidationError("--guard", "give KEY@REVISION, such as lock@17");
+    v1::Guard& guard = *arguments.header.mutable_guard();
+    guard.set_key(text.substr(0, at));
+    guard.set_create_revision(ParseDecimal<uint64_t>("--guard", text.substr(at + 1)));
+  };
+  command
+      .add_option_function<std::string>(
+          "--guard", set, "Only if that key is still the one created at that revision; 0: if there is none")
+      ->type_name("KEY@REVISION")
+      ->transform(Unescaped());
+}
+
+CLI::Option* AddPrevious(CLI::App& command, Arguments& arguments) {
+  return command.add_flag("--previous", arguments.tells_previous,
+                          "Also prints what was there before, as KEY<TAB>VALUE");
+}
+
+template <typename Request>
+CLI::Option_group* AddExpectation(CLI::App& command, Request& request, const char* how_many) {
+  CLI::Option_group* const group = command.add_option_group("expected", how_many);
+  group->add_option_function<std::string>(
+      "--expect", [&request](const std::string& value) { request.set_expected_value(value); }, "The value that it has");
+  AddField(*group, "--expect-version", request, &Request::set_expected_version, "Its version; 0: there is no such key");
+  AddField(*group, "--expect-revision", request, &Request::set_expected_mod_revision,
+           "The revision of its last change");
+  return group;
+}
+
+template <typename Request>
+CLI::Option* AddBounds(CLI::App& command, Request& request) {
+  const auto set = [&request](const CLI::results_t& bounds) {
+    request.set_first(bounds.at(0));
+    request.set_end(bounds.at(1));
+    return true;
+  };
+  return command.add_option("--range", set, "Keys from FIRST on and before END; \"\": no bound")
+      ->type_name("FIRST END")
+      ->type_size(2)
+      ->transform(Unescaped());
+}
+
+// ---- Writes ----
+
+// Fills in what all writes have.
+template <typename Request>
+Request Completed(const Arguments& arguments, Request request) {
+  *request.mutable_header() = arguments.header;
+  if constexpr (requires { request.key(); }) request.set_key(arguments.key);
+  if constexpr (requires { request.return_previous(); }) request.set_return_previous(arguments.tells_previous);
+  return request;
+}
+
+// Makes the write the command that is run.
+template <typename Request>
+void RunWrite(Arguments& arguments, const Request& request) {
+  arguments.run = [&arguments, request = Completed(arguments, request)](Client& client) mutable {
+    StatusOr<std::string> value = ReadValue(arguments.value);
+    if (!value.ok()) return Fail(arguments.output, value.status());
+    if constexpr (requires { request.value(); }) request.set_value(*std::move(value));
+    if constexpr (requires { request.suffix(); }) request.set_suffix(*std::move(value));
+    return Write(client, arguments.output, std::move(request));
+  };
+}
+
+// Makes the command a write of one key. Returns its request, which lives as long, for further options to fill in.
+template <typename Request>
+Request& MakeWrite(CLI::App& command, Arguments& arguments) {
+  const auto request = std::make_shared<Request>();
+  AddKey(command, arguments.key, "Up to 4,096 bytes")->required();
+  AddGuard(command, arguments);
+  if constexpr (requires { request->return_previous(); }) AddPrevious(command, arguments);
+  command.callback([&arguments, request] { RunWrite(arguments, *request); });
+  return *request;
+}
+
+void AddPut(CLI::App& app, Arguments& arguments) {
+  CLI::App* const put = AddCommand(app, "put", "Sets a key",
+                                   {"decree put colour blue", "date | decree put started -",
+                                    "decree put lock \"$HOSTNAME\" --if-absent", "decree put plan b --guard lock@17"});
+  AddKey(*put, arguments.key, "Up to 4,096 bytes")->required();
+  put->add_option("VALUE", arguments.value, "\"-\": from standard input")->required();
+  AddGuard(*put, arguments);
+  CLI::Option* const previous = AddPrevious(*put, arguments);
+  const CLI::Option* const if_absent = put->add_flag("--if-absent")
+                                           ->description("Only if there is no such key; prints what it holds otherwise")
+                                           ->excludes(previous);
+  put->callback([&arguments, if_absent] {
+    if_absent->count() > 0 ? RunWrite(arguments, v1::PutIfAbsentRequest()) : RunWrite(arguments, v1::PutRequest());
+  });
+}
+
+void AddCompareAndSwap(CLI::App& app, Arguments& arguments) {
+  CLI::App* const cas =
+      AddCommand(app, "cas", "Sets a key if it is as expected; prints what it holds otherwise",
+                 {"decree cas colour green --expect blue", "decree cas owner \"$HOSTNAME\" --expect-absent",
+                  "decree cas colour red --expect-version 3"});
+  auto& request = MakeWrite<v1::CompareAndSwapRequest>(*cas, arguments);
+  cas->add_option("NEW", arguments.value, "The new value; \"-\": from standard input")->required();
+  CLI::Option_group* const expected = AddExpectation(*cas, request, "Exactly one of");
+  expected->add_flag_callback(
+      "--expect-absent", [&request] { request.set_expected_absent(true); }, "There is no such key");
+  expected->require_option(1);
+}
+
+void AddIncrement(CLI::App& app, Arguments& arguments) {
+  CLI::App* const incr = AddCommand(app, "incr", "Adds to the number in a key, or to 0, and prints the sum",
+                                    {"decree incr visits", "decree incr seats -2 --min 0"});
+  auto& request = MakeWrite<v1::AddRequest>(*incr, arguments);
+  request.set_amount(1);
+  AddField(*incr, "AMOUNT", request, &v1::AddRequest::set_amount, "May be negative; default: 1");
+  AddField(*incr, "--min", request, &v1::AddRequest::set_min, "Refuses a sum below this");
+  AddField(*incr, "--max", request, &v1::AddRequest::set_max, "Refuses a sum above this");
+}
+
+void AddMaxAndMin(CLI::App& app, Arguments& arguments) {
+  CLI::App* const max = AddCommand(app, "max", "Raises the number in a key, and prints it", {"decree max record 42"});
+  AddField(*max, "NUMBER", MakeWrite<v1::MaxRequest>(*max, arguments), &v1::MaxRequest::set_number,
+           "What it is to be at least")
+      ->required();
+  CLI::App* const min = AddCommand(app, "min", "Lowers the number in a key, and prints it", {"decree min coldest -7"});
+  AddField(*min, "NUMBER", MakeWrite<v1::MinRequest>(*min, arguments), &v1::MinRequest::set_number,
+           "What it is to be at most")
+      ->required();
+}
+
+void AddAppend(CLI::App& app, Arguments& arguments) {
+  CLI::App* const append =
+      AddCommand(app, "append", "Adds bytes to the end of a key's value",
+                 {"decree append guests alice,", "date | decree append starts - --length-max 4096"});
+  auto& request = MakeWrite<v1::AppendRequest>(*append, arguments);
+  append->add_option("SUFFIX", arguments.value, "\"-\": from standard input")->required();
+  AddField(*append, "--length-max", request, &v1::AppendRequest::set_length_max, "Refuses a value of more bytes")
+      ->check(Between(1, kv::kValueBytesMax));
+}
+
+void AddDelete(CLI::App& app, Arguments& arguments) {
+  CLI::App* const del = AddCommand(
+      app, "del", "Deletes keys, one that is as expected, or all of a range",
+      {"decree del colour", "decree del lock --expect \"$HOSTNAME\"", "decree del --prefix users/alice/ --yes",
+       "decree del --range log/2024 log/2026", "decree list users/alice/ --keys-only | xargs -r -d '\\n' decree del"});
+  const auto range = std::make_shared<v1::DeleteRangeRequest>();
+  const auto compared = std::make_shared<v1::CompareAndDeleteRequest>();
+  const CLI::Option* const keys = AddKeys(*del, arguments.keys);
+  const CLI::Option* const prefix = AddPrefix(*del, "--prefix", *range->mutable_prefix(), "All keys that begin so");
+  const CLI::Option* const bounds = AddBounds(*del, *range);
+  del->add_flag("--yes", arguments.is_sure, "Does not ask first");
+  AddGuard(*del, arguments);
+  AddPrevious(*del, arguments);
+  const CLI::App* const expected = AddExpectation(*del, *compared, "For a single key, one of")->require_option(0, 1);
+  del->callback([=, &arguments] {
+    const bool is_range = prefix->count() + bounds->count() > 0;
+    if ((keys->count() > 0) == is_range) {
+      throw CLI::ValidationError("del", "give either KEY, one or several, or --prefix or --range");
+    }
+    if (expected->count_all() > 0) {
+      if (keys->count() != 1) throw CLI::ValidationError("del", "an expectation is for exactly one KEY");
+      arguments.key = keys->results().front();
+      arguments.run = [=, &arguments](Client& client) {
+        return DeleteIfAsExpected(client, arguments.output, Completed(arguments, *compared), arguments.tells_previous);
+      };
+      return;
+    }
+    arguments.has_session = is_range;
+    arguments.run = [=, &arguments](Client& client) {
+      return is_range ? DeleteRange(client, arguments.output, Completed(arguments, *range), arguments.is_sure)
+                      : Delete(client, arguments.output, Completed(arguments, v1::DeleteRequest()), keys->results());
+    };
+  });
+}
+
+// ---- Reads ----
+
+void AddGet(CLI::App& app, Arguments& arguments) {
+  CLI::App* const get =
+      AddCommand(app, "get", "Prints the value of a key, byte by byte; of several, lines KEY<TAB>VALUE",
+                 {"decree get colour", "decree get colour shape --read stale", "decree get colour --json"});
+  CLI::Option* const keys = AddKeys(*get, arguments.keys)->required();
+  AddRead(*get, arguments.read);
+  get->callback([&arguments, keys] {
+    arguments.run = [&arguments, keys](Client& client) {
+      return Get(client, arguments.output, keys->results(), arguments.read);
+    };
+  });
+}
+
+// Makes the command one that reads a range. Returns its request, which lives as long, for further options to fill in.
+v1::RangeRequest& MakeRange(CLI::App& command, Arguments& arguments) {
+  using Request = v1::RangeRequest;
+  const auto range = std::make_shared<Request>();
+  AddPrefix(command, "--prefix,PREFIX", *range->mutable_prefix(), "Only keys that begin so");
+  AddBounds(command, *range);
+  const auto add = [&](const char* name, auto set, const char* what) {
+    AddField(command, name, *range, set, what)->check(AtLeast(1));
+  };
+  add("--limit", &Request::set_limit, "Ends after so many");
+  add("--min-create-revision", &Request::set_min_create_revision, "Only keys created at this revision or later");
+  add("--max-create-revision", &Request::set_max_create_revision, "Only keys created at this revision or earlier");
+  add("--min-mod-revision", &Request::set_min_mod_revision, "Only keys last changed at this revision or later");
+  add("--max-mod-revision", &Request::set_max_mod_revision, "Only keys last changed at this revision or earlier");
+  AddRevision(command, arguments.number);
+  AddRead(command, arguments.read);
+  command.callback([&arguments, range] {
+    range->set_revision(arguments.number);
+    range->set_read(arguments.read);
+    arguments.run = [&arguments, range](Client& client) { return List(client, arguments.output, *range); };
+  });
+  return *range;
+}
+
+void AddSort(CLI::App& command, v1::RangeRequest& range) {
+  // In the order of RangeRequest.Sort.
+  const std::vector<std::string> names{"key", "version", "create-revision", "mod-revision", "value"};
+  const auto set = [&range, names](const std::string& name) {
+    range.set_sort(static_cast<v1::RangeRequest::Sort>(std::ranges::find(names, name) - names.begin()));
+  };
+  command.add_option_function<std::string>("--sort", set, "The order; any but by key is for up to 10,000 keys")
+      ->default_str("key")
+      ->check(OneOf(names));
+}
+
+void AddList(CLI::App& app, Arguments& arguments) {
+  CLI::App* const list = AddCommand(app, "list", "Prints all keys, or those of a range, as lines KEY<TAB>VALUE",
+                                    {"decree list users/", "decree list --range a n --keys-only",
+                                     "decree list jobs/ --sort mod-revision --reverse --limit 10"});
+  v1::RangeRequest& range = MakeRange(*list, arguments);
+  AddSort(*list, range);
+  list->add_flag_callback(
+      "--reverse", [&range] { range.set_reverse(true); }, "In descending order");
+  CLI::Option* const keys_only = list->add_flag_callback(
+      "--keys-only", [&range] { range.set_keys_only(true); }, "Prints no values");
+  list->add_flag_callback(
+          "--count", [&range] { range.set_count_only(true); }, "Prints only how many there are")
+      ->excludes(keys_only);
+}
+
+void AddCount(CLI::App& app, Arguments& arguments) {
+  CLI::App* const count = AddCommand(app, "count", "Prints how many keys there are, in all or in a range",
+                                     {"decree count", "decree count users/ --min-mod-revision 5000"});
+  MakeRange(*count, arguments).set_count_only(true);
+}
+
+}  // namespace
+
+void AddKeyCommands(CLI::App& app, Arguments& arguments) {
+  AddPut(app, arguments);
+  AddGet(app, arguments);
+  AddDelete(app, arguments);
+  AddCompareAndSwap(app, arguments);
+  AddIncrement(app, arguments);
+  AddMaxAndMin(app, arguments);
+  AddAppend(app, arguments);
+  AddList(app, arguments);
+  AddCount(app, arguments);
+}
+
+}  // namespace decree::rpc::cli

@@ -1,0 +1,85 @@
+#include "rpc/client/range_reader.h"
+
+#include <utility>
+
+#include <grpc/support/time.h>
+#include <grpcpp/client_context.h>
+#include <grpcpp/completion_queue.h>
+
+#include "rpc/client/client_core.h"
+#include "rpc/range_pages.h"
+
+namespace decree::rpc {
+
+// A call of StreamRange. gRPC's blocking form has no time limit for a single message.
+class RangeReader::Stream {
+ public:
+  Stream(v1::KV::Stub& stub, v1::RangeRequest range, Duration patience) : patience_(patience) {
+    // What the keys held at a revision is the same at every node that has it.
+    range.set_read(v1::READ_MODE_STALE);
+    reader_ = stub.AsyncStreamRange(&context_, range, &queue_, this);
+    // At once, so that the node holds on to the revision while the caller is busy with the page before.
+    is_open_ = Await();
+  }
+  ~Stream() {
+    context_.TryCancel();
+    grpc::Status ignored;
+    reader_->Finish(&ignored, this);
+    Await();
+    queue_.Shutdown();
+  }
+
+  // False if the stream has ended, for whatever reason.
+  bool Read(v1::RangeResponse& page) {
+    if (!is_open_) return false;
+    reader_->Read(&page, this);
+    return is_open_ = Await();
+  }
+
+ private:
+  // Whether the operation under way succeeds in time.
+  bool Await() {
+    void* tag = nullptr;
+    bool ok = false;
+    const gpr_timespec until =
+        gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC), gpr_time_from_nanos(patience_.count(), GPR_TIMESPAN));
+    if (queue_.AsyncNext(&tag, &ok, until) == grpc::CompletionQueue::GOT_EVENT) return ok;
+    context_.TryCancel();
+    queue_.Next(&tag, &ok);
+    return false;
+  }
+
+  const Duration patience_;
+  grpc::CompletionQueue queue_;
+  grpc::ClientContext context_;
+  std::unique_ptr<grpc::ClientAsyncReader<v1::RangeResponse>> reader_;
+  bool is_open_ = false;
+};
+
+RangeReader::RangeReader(Client& client, v1::RangeRequest range) : client_(client), rest_(std::move(range)) {}
+
+RangeReader::~RangeReader() = default;
+
+StatusOr<std::optional<v1::RangeResponse>> RangeReader::Next() {
+  if (is_done_) return std::nullopt;
+  ASSIGN_OR_RETURN(v1::RangeResponse page, ReadPage());
+  is_done_ = !ContinueWithinLimit(page, rest_);
+  if (!is_done_ && stream_ == nullptr) {
+    const ClientOptions& options = client_.options();
+    v1::KV::Stub& stub = client_.core_->StubOf(streams_++ % options.endpoints.size());
+    stream_ = std::make_unique<Stream>(stub, rest_, options.attempt_timeout);
+  }
+  return std::optional(std::move(page));
+}
+
+StatusOr<v1::RangeResponse> RangeReader::ReadPage() {
+  if (v1::RangeResponse page; stream_ != nullptr && stream_->Read(page)) {
+    page.set_read(rest_.read());
+    return page;
+  }
+  stream_.reset();
+  // An ordinary request finds a node that can help, or tells why there is none.
+  return client_.Range(rest_);
+}
+
+}  // namespace decree::rpc

@@ -1,0 +1,61 @@
+// Small requests that cause much work.
+
+#include <atomic>
+#include <list>
+
+#include <grpcpp/create_channel.h>
+
+#include "decree/v1/kv.grpc.pb.h"
+#include "tests/process/hostile/fixture.h"
+#include "tests/support/from_text.h"
+
+namespace decree::process {
+namespace {
+
+TEST_F(HostileTest, ThousandsOfAppendsToALargeValueHoldNobodyUp) {
+  ASSERT_TRUE(other_->Put("long", std::string(kMiB - 10'000, 'x')).ok());
+  std::atomic<int> done{0};
+  const auto hostile = cluster_.NewClient(Seconds(30));
+  const auto append = FromText<v1::AppendRequest>("key: 'long' suffix: 's'");
+  for (int i = 0; i < 5000; ++i) hostile->Append(append, [&](const auto& response) { done += response.ok(); });
+  ASSERT_TRUE(WaitFor([&] { return done > 10; }));
+  ExpectOthersServed();
+  EXPECT_LT(done, 2500) << "the others have waited for them";
+}
+
+TEST_F(HostileTest, ThousandsOfRangesThatAreTooLargeHoldNobodyUp) {
+  std::atomic<int> puts{0};
+  std::atomic<int> done{0};
+  const auto hostile = cluster_.NewClient(Seconds(30));
+  for (int i = 0; i <= 10'000; ++i) {
+    hostile->Put(FromText<v1::PutRequest>(StrCat("key: 'k", i, "'")), [&](const auto& put) { puts += put.ok(); });
+  }
+  ASSERT_TRUE(WaitFor([&] { return puts > 10'000; }));
+  const auto del = FromText<v1::DeleteRangeRequest>("prefix: 'k'");
+  for (int i = 0; i < 5000; ++i) {
+    hostile->DeleteRange(del, [&](const auto& response) { done += absl::IsFailedPrecondition(response.status()); });
+  }
+  ASSERT_TRUE(WaitFor([&] { return done > 10; }));
+  ExpectOthersServed();
+  EXPECT_LT(done, 2500) << "the others have waited for them";
+}
+
+TEST_F(HostileTest, StreamsThatNobodyReadsTakeLittleMemory) {
+  for (int i = 0; i < 10; ++i) ASSERT_TRUE(other_->Put(StrCat("k", i), std::string(kMiB, 'x')).ok());
+  grpc::ChannelArguments arguments;
+  arguments.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 0);
+  const auto stub = v1::KV::NewStub(
+      grpc::CreateCustomChannel(cluster_.Endpoint(leader_), grpc::InsecureChannelCredentials(), arguments));
+  const uint64_t before = cluster_.ResidentBytes(leader_);
+  std::list<grpc::ClientContext> contexts(200);
+  std::vector<std::unique_ptr<grpc::ClientReader<v1::RangeResponse>>> streams;
+  for (grpc::ClientContext& context : contexts) streams.push_back(stub->StreamRange(&context, {}));
+  AwaitFullRoom(leader_, before - 8 * kMiB);
+  ExpectOthersServed();
+  EXPECT_LT(cluster_.ResidentBytes(leader_), before + 100 * kMiB);
+  for (grpc::ClientContext& context : contexts) context.TryCancel();
+  EXPECT_TRUE(other_->Get(kLarge).ok()) << "their room comes back";
+}
+
+}  // namespace
+}  // namespace decree::process

@@ -1,0 +1,258 @@
+#include "tests/support/kv_model.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+#include <tuple>
+
+#include <glog/logging.h>
+
+#include "kv/command.h"
+#include "kv/range_query.h"
+#include "rpc/range_pages.h"
+
+namespace decree::check {
+namespace {
+
+using v1::CommandResult;
+using v1::KeyValue;
+__extension__ using Wide = __int128;
+
+bool Exists(const KeyValue& kv) { return kv.version() > 0; }
+uint64_t Or(uint64_t number, uint64_t if_zero) { return number == 0 ? if_zero : number; }
+
+bool IsRefusedBySession(const CommandResult& result) {
+  const CommandResult::Refusal refusal = result.refusal();
+  return refusal == CommandResult::REFUSAL_SESSION_UNKNOWN || refusal == CommandResult::REFUSAL_BELOW_FLOOR ||
+         refusal == CommandResult::REFUSAL_SESSION_FULL || refusal == CommandResult::REFUSAL_SETTLED;
+}
+
+template <typename Comparison>
+bool Meets(const KeyValue& kv, const Comparison& comparison) {
+  if (!Exists(kv)) return false;
+  if (comparison.has_expected_value()) return kv.value() == comparison.expected_value();
+  return kv.version() == comparison.expected_version() || kv.mod_revision() == comparison.expected_mod_revision();
+}
+
+std::optional<int64_t> NumberIn(const std::string& value) {
+  const size_t sign = value.starts_with('-') ? 1 : 0;
+  if (value.size() == sign || value.size() > 20) return std::nullopt;
+  if (value.find_first_not_of("0123456789", sign) != std::string::npos) return std::nullopt;
+  errno = 0;
+  const int64_t number = std::strtoll(value.c_str(), nullptr, 10);
+  return errno == 0 ? std::optional(number) : std::nullopt;
+}
+
+CommandResult Refused(CommandResult::Refusal refusal, CommandResult result = {}) {
+  result.set_refusal(refusal);
+  return result;
+}
+
+CommandResult WithNumbers(int64_t before, int64_t after, CommandResult result) {
+  result.mutable_numbers()->set_before(before);
+  result.mutable_numbers()->set_after(after);
+  return result;
+}
+
+void ExpectSame(const google::protobuf::Message& found, const google::protobuf::Message& expected,
+                const google::protobuf::Message& asked) {
+  CHECK(found.SerializeAsString() == expected.SerializeAsString())
+      << "model: {" << found.ShortDebugString() << "} instead of {" << expected.ShortDebugString() << "} for "
+      << asked.ShortDebugString();
+}
+
+void ExpectSame(const std::vector<KeyValue>& found, const std::vector<KeyValue>& expected,
+                const google::protobuf::Message& asked) {
+  CHECK_EQ(found.size(), expected.size()) << "model: " << asked.ShortDebugString();
+  for (size_t i = 0; i < found.size(); ++i) ExpectSame(found[i], expected[i], asked);
+}
+
+}  // namespace
+
+// ---- Reads ----
+
+KeyValue KvModel::GetAt(const std::string& key, uint64_t revision) const {
+  const auto changes = keys_.find(key);
+  if (changes == keys_.end()) return {};
+  const auto later = changes->second.upper_bound(revision);
+  return later == changes->second.begin() ? KeyValue() : std::prev(later)->second;
+}
+
+template <typename Message>
+std::vector<KeyValue> KvModel::List(const Message& range, uint64_t revision) const {
+  std::vector<KeyValue> kvs;
+  for (const auto& [key, changes] : keys_) {
+    if (!key.starts_with(range.prefix()) || key < range.first() || (!range.end().empty() && key >= range.end()))
+      continue;
+    if (KeyValue kv = GetAt(key, revision); Exists(kv)) kvs.push_back(std::move(kv));
+  }
+  return kvs;
+}
+
+std::vector<KeyValue> KvModel::Select(const v1::RangeRequest& request) const {
+  std::vector<KeyValue> kvs = List(request, request.revision());
+  std::erase_if(kvs, [&](const KeyValue& kv) {
+    return kv.create_revision() < request.min_create_revision() || kv.mod_revision() < request.min_mod_revision() ||
+           kv.create_revision() > Or(request.max_create_revision(), UINT64_MAX) ||
+           kv.mod_revision() > Or(request.max_mod_revision(), UINT64_MAX);
+  });
+  std::ranges::sort(kvs, {}, [sort = request.sort()](const KeyValue& kv) {
+    const uint64_t numbers[] = {0, kv.version(), kv.create_revision(), kv.mod_revision(), 0};
+    return std::tuple(numbers[sort], sort == v1::RangeRequest::SORT_VALUE ? kv.value() : "", kv.key());
+  });
+  if (request.reverse()) std::ranges::reverse(kvs);
+  for (KeyValue& kv : kvs) {
+    if (request.keys_only()) kv.clear_value();
+  }
+  return kvs;
+}
+
+void KvModel::ExpectRange(const kv::View& view, v1::RangeRequest request) const {
+  v1::RangeRequest asked = request;
+  asked.set_revision(Or(request.revision(), view.state().revision));
+  const bool is_readable = asked.revision() >= view.state().oldest && asked.revision() <= view.state().revision;
+  std::vector<KeyValue> found;
+  uint64_t count = 0;
+  for (bool goes_on = true; goes_on;) {
+    v1::RangeResponse page;
+    const Status read = kv::ReadPage(view, request, page);
+    CHECK(is_readable ? read.ok() : absl::IsOutOfRange(read)) << "model: " << read << ": " << asked.ShortDebugString();
+    if (!is_readable) return;
+    CHECK_LE(page.count(), Or(request.limit(), UINT64_MAX));
+    count += page.count();
+    CHECK_LE(count, keys_.size()) << "model: the pages have no end: " << asked.ShortDebugString();
+    found.insert(found.end(), page.kvs().begin(), page.kvs().end());
+    goes_on = rpc::ContinueAfter(page, request);
+  }
+  const std::vector<KeyValue> expected = Select(asked);
+  CHECK_EQ(count, expected.size()) << "model: " << asked.ShortDebugString();
+  ExpectSame(found, asked.count_only() ? std::vector<KeyValue>() : expected, asked);
+}
+
+void KvModel::ExpectDeleted(const kv::View& view, const CommandResult& result) const {
+  if (!result.range().tells()) return;
+  const std::optional<std::vector<KeyValue>> found = view.DeletedBy(result.revision(), result.range().keys());
+  if (found.has_value()) return ExpectSame(*found, deleted_.at(result.revision()), result);
+  CHECK_LE(result.revision(), view.state().oldest) << "model: what can still be read was removed";
+}
+
+// ---- Writes ----
+
+void KvModel::Follow(std::string_view bytes, const CommandResult& result) {
+  const std::optional<v1::Command> command = kv::ParseCommand(bytes);
+  if (!command.has_value() || !kv::DoesSomethingToKeys(*command) || IsRefusedBySession(result)) return;
+  const auto [answer, is_new] = answers_.try_emplace({command->session(), command->number()});
+  if (is_new || command->session() == 0) {
+    answer->second = Execute(*command);
+    answer->second.set_revision(revision_);
+    answer->second.set_store_epoch(1);
+  }
+  ExpectSame(result, answer->second, *command);
+}
+
+CommandResult KvModel::Execute(const v1::Command& command) {
+  if (const KeyValue lock = Get(command.guard().key()); lock.create_revision() != command.guard().create_revision()) {
+    CommandResult result = Refused(CommandResult::REFUSAL_GUARD);
+    if (!Exists(lock)) return result;
+    result.mutable_guard_key()->set_create_revision(lock.create_revision());
+    result.mutable_guard_key()->set_mod_revision(lock.mod_revision());
+    result.mutable_guard_key()->set_version(lock.version());
+    return result;
+  }
+  if (command.has_put()) return Set(command.put().key(), command.put().value(), command.put().return_previous());
+  if (command.has_delete_()) return Delete(command.delete_().key(), command.delete_().return_previous());
+  if (command.has_delete_range()) return DeleteRange(command.delete_range());
+  if (command.has_counter()) return Count(command.counter());
+  if (command.has_append()) return Append(command.append());
+  if (command.has_compare_and_delete()) {
+    const std::string& key = command.compare_and_delete().key();
+    return Meets(Get(key), command.compare_and_delete()) ? Delete(key, true) : Look(key, true);
+  }
+  CHECK(command.has_compare_and_swap()) << "model: an unknown operation: " << command.ShortDebugString();
+  const v1::CompareAndSwapOperation& swap = command.compare_and_swap();
+  const bool swaps = swap.expected_absent() ? !Exists(Get(swap.key())) : Meets(Get(swap.key()), swap);
+  return swaps ? Set(swap.key(), swap.value(), true) : Look(swap.key(), true);
+}
+
+CommandResult KvModel::DeleteRange(const v1::DeleteRangeOperation& del) {
+  CommandResult result;
+  std::vector<KeyValue> kvs = List(del, revision_);
+  for (uint32_t i = 0, bytes = 0; i < kvs.size(); ++i) {
+    bytes += static_cast<uint32_t>(kvs[i].key().size() + kvs[i].value().size());
+    if (i < Or(del.keys_max(), 10'000) && bytes <= Or(del.bytes_max(), i == 0 ? bytes : 1 << 20)) continue;
+    result.mutable_range()->set_keys(i);
+    return Refused(CommandResult::REFUSAL_OVER_BUDGET, result);
+  }
+  std::erase_if(kvs,
+                [&](const KeyValue& kv) { return kv.create_revision() > Or(del.max_create_revision(), revision_); });
+  result.mutable_range()->set_keys(static_cast<uint32_t>(kvs.size()));
+  if (kvs.empty()) return result;
+  deleted_[++revision_] = kvs;
+  for (const KeyValue& kv : kvs) keys_[kv.key()][revision_] = {};
+  result.set_changed(true);
+  result.mutable_range()->set_tells(del.return_previous());
+  return result;
+}
+
+CommandResult KvModel::Count(const v1::CounterOperation& counter) {
+  const std::string& key = counter.key();
+  const KeyValue kv = Get(key);
+  if (Exists(kv) && !NumberIn(kv.value())) return Refused(CommandResult::REFUSAL_NOT_A_NUMBER, Look(key, false));
+  const int64_t before = NumberIn(kv.value()).value_or(0);
+  Wide sum = Wide{before} + counter.add();
+  if (counter.has_raise_to() && (!Exists(kv) || before < counter.raise_to())) sum = counter.raise_to();
+  if (counter.has_lower_to() && (!Exists(kv) || before > counter.lower_to())) sum = counter.lower_to();
+  if (sum < (counter.has_min() ? counter.min() : INT64_MIN) || sum > (counter.has_max() ? counter.max() : INT64_MAX)) {
+    return Refused(CommandResult::REFUSAL_OUT_OF_BOUNDS, WithNumbers(before, 0, Look(key, false)));
+  }
+  const auto after = static_cast<int64_t>(sum);
+  const bool tells = counter.return_previous();
+  CommandResult result = Exists(kv) && after == before ? Look(key, tells) : Set(key, std::to_string(after), tells);
+  result.set_version(Get(key).version());
+  return WithNumbers(before, after, result);
+}
+
+CommandResult KvModel::Append(const v1::AppendOperation& append) {
+  const std::string& key = append.key();
+  const KeyValue kv = Get(key);
+  const std::string value = kv.value() + append.suffix();
+  if (value.size() > Or(append.length_max(), 1 << 20)) {
+    return Refused(CommandResult::REFUSAL_TOO_LONG, WithNumbers(std::ssize(kv.value()), 0, Look(key, false)));
+  }
+  const bool tells = append.return_previous();
+  CommandResult result = Exists(kv) && value == kv.value() ? Look(key, tells) : Set(key, value, tells);
+  result.set_version(Get(key).version());
+  return WithNumbers(std::ssize(kv.value()), std::ssize(value), result);
+}
+
+CommandResult KvModel::Look(const std::string& key, bool tells) const {
+  const KeyValue kv = Get(key);
+  CommandResult result;
+  result.set_found(Exists(kv));
+  if (tells) result.set_previous_revision(kv.mod_revision());
+  if (tells) result.set_previous_value_bytes(static_cast<uint32_t>(kv.value().size()));
+  return result;
+}
+
+CommandResult KvModel::Set(const std::string& key, const std::string& value, bool tells) {
+  CommandResult result = Look(key, tells);
+  KeyValue kv = Get(key);
+  kv.set_key(key);
+  kv.set_value(value);
+  kv.set_mod_revision(++revision_);
+  kv.set_create_revision(Or(kv.create_revision(), revision_));
+  kv.set_version(kv.version() + 1);
+  keys_[key][revision_] = kv;
+  result.set_changed(true);
+  result.set_version(kv.version());
+  return result;
+}
+
+CommandResult KvModel::Delete(const std::string& key, bool tells) {
+  CommandResult result = Look(key, tells);
+  result.set_changed(result.found());
+  if (result.found()) keys_[key][++revision_] = {};
+  return result;
+}
+
+}  // namespace decree::check

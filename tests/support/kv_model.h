@@ -1,0 +1,53 @@
+#pragma once
+// What kv.proto promises about keys, written down a second time as plainly as possible: no store, no batches, no pages,
+// and no code shared with the state machine, which is held against it. A difference stops the program.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "decree/v1/kv.pb.h"
+#include "decree/v1/log.pb.h"
+#include "kv/view.h"
+
+namespace decree::check {
+
+class KvModel {
+ public:
+  // Follows the next command of the log, to which the state machine has answered `result`. It believes what sessions
+  // refuse, but carries out none of their requests twice.
+  void Follow(std::string_view command, const v1::CommandResult& result);
+  // Reads all pages of a range from a view of a state that was followed, and compares them.
+  void ExpectRange(const kv::View& view, v1::RangeRequest request) const;
+  // The same for the records of a range that was deleted with this result.
+  void ExpectDeleted(const kv::View& view, const v1::CommandResult& result) const;
+
+  uint64_t revision() const { return revision_; }
+  // What the key holds now. If there is no such key, all its numbers are 0.
+  v1::KeyValue Get(const std::string& key) const { return GetAt(key, revision_); }
+
+ private:
+  v1::KeyValue GetAt(const std::string& key, uint64_t revision) const;
+  template <typename Message>
+  std::vector<v1::KeyValue> List(const Message& range, uint64_t revision) const;
+  std::vector<v1::KeyValue> Select(const v1::RangeRequest& request) const;
+
+  v1::CommandResult Execute(const v1::Command& command);
+  v1::CommandResult DeleteRange(const v1::DeleteRangeOperation& del);
+  v1::CommandResult Count(const v1::CounterOperation& counter);
+  v1::CommandResult Append(const v1::AppendOperation& append);
+  v1::CommandResult Look(const std::string& key, bool tells) const;
+  v1::CommandResult Set(const std::string& key, const std::string& value, bool tells);
+  v1::CommandResult Delete(const std::string& key, bool tells);
+
+  uint64_t revision_ = 1;
+  std::map<std::string, std::map<uint64_t, v1::KeyValue>> keys_;        // by key and revision
+  std::map<uint64_t, std::vector<v1::KeyValue>> deleted_;               // by ranges, by revision
+  std::map<std::pair<uint64_t, uint64_t>, v1::CommandResult> answers_;  // by session and number
+};
+
+}  // namespace decree::check
