@@ -210,10 +210,28 @@ bool StateMachine::ReadAhead(const paxos::SlotCommands& slot, std::vector<std::f
 }
 
 std::function<void()> StateMachine::ReadRangeAhead(const RangeLookup& lookup) {
-  const auto ahead = std::make_shared<HeadsAhead>(HeadsAhead{.range = lookup.range});
+  const auto ahead = std::make_shared<HeadsAhead>();
+  ahead->range = lookup.range;
   ranges_ahead_.push_back(ahead);
   const std::shared_ptr<const Store::Snapshot> snapshot = store_->TakeSnapshot();
   return [ahead, snapshot, keys_max = lookup.keys_max] { ahead->Read(*snapshot, keys_max); };
+}
+
+uint64_t StateMachine::ReadProgress() const {
+  uint64_t bytes = 0;
+  for (const auto& ahead : ranges_ahead_) bytes += ahead->bytes_read;
+  return bytes;
+}
+
+Overlay::RangesAhead StateMachine::TakeRangesAhead() {
+  for (const auto& ahead : ranges_ahead_) {
+    if (ahead->littered.has_value()) compaction_->OnLittered(*ahead->littered);
+  }
+  if (!ranges_ahead_.empty() && ++range_slots_ == kRangeSlotsMax) {
+    range_slots_ = 0;
+    BeginCheckpoint();
+  }
+  return std::exchange(ranges_ahead_, {});
 }
 
 bool StateMachine::IsInMemory(const Lookup& lookup) {
@@ -225,12 +243,8 @@ bool StateMachine::IsInMemory(const Lookup& lookup) {
 }
 
 void StateMachine::Apply(std::span<const paxos::SlotCommands> slots, std::vector<paxos::CommandAnswer>* answers) {
-  if (!ranges_ahead_.empty() && ++range_slots_ == kRangeSlotsMax) {
-    range_slots_ = 0;
-    BeginCheckpoint();
-  }
   Overlay overlay(*store_, *newest_, state_.digest);
-  overlay.SetAhead(std::exchange(ranges_ahead_, {}));
+  overlay.SetAhead(TakeRangesAhead());
   last_bytes_ = 0;
   for (const paxos::SlotCommands& slot : slots) {
     CHECK_EQ(slot.slot, state_.applied.Next());

@@ -57,6 +57,7 @@ class StateMachine final : public paxos::StateMachine {
   uint64_t digest() const override { return state_.digest; }
   Duration Pause() const override { return store_->PauseAfter(last_bytes_); }
   bool ReadAhead(const paxos::SlotCommands& slot, std::vector<std::function<void()>>& reads) override;
+  uint64_t ReadProgress() const override;
   void Apply(std::span<const paxos::SlotCommands> slots, std::vector<paxos::CommandAnswer>* answers) override;
   std::shared_ptr<const paxos::SnapshotReader> TakeSnapshot() override;
   std::unique_ptr<paxos::SnapshotWriter> ReceiveSnapshot(paxos::Slot slot, uint64_t bytes) override;
@@ -123,6 +124,8 @@ class StateMachine final : public paxos::StateMachine {
   StateMachine& operator=(StateMachine&&) = default;
 
   std::function<void()> ReadRangeAhead(const RangeLookup& lookup);
+  // What was read ahead, after seeing to it that ranges stay cheap.
+  Overlay::RangesAhead TakeRangesAhead();
   bool IsInMemory(const Lookup& lookup);
   v1::CommandResult Execute(std::string_view bytes, const Position& position, Overlay& overlay);
   void ExecuteInSession(v1::Command& command, Overlay& overlay, v1::CommandResult& result);

@@ -101,8 +101,21 @@ uint64_t Compaction::RemoveBefore(const Store::Cursor& at, Store::Cursor& older,
   return bytes;
 }
 
+void Compaction::OnLittered(KeyRange range) {
+  if (littered_.has_value()) return;
+  littered_ = std::move(range);
+  littered_from_ = store_->snapshots().next();
+}
+
+std::function<void()> Compaction::TakeMergeOfLittered() {
+  return HandOut([this, range = *std::exchange(littered_, std::nullopt)] {
+    store_->Merge(HeadKey(range.first), range.end.empty() ? HeadsEnd() : HeadKey(range.end));
+  });
+}
+
 std::function<void()> Compaction::TakeMerge() {
   if (is_under_way_.load(std::memory_order_acquire) || done_ < Revision{oldest_, Revision::kLastSub}) return nullptr;
+  if (littered_.has_value() && !store_->snapshots().HasBefore(littered_from_)) return TakeMergeOfLittered();
   if (store_->snapshots().HasBefore(unseen_from_)) return nullptr;
   const RemovedParts::Stretch due = removed_.FindDue(*store_);
   if (due.first == due.end || store_->IsFlushing()) return nullptr;

@@ -12,11 +12,13 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include <leveldb/write_batch.h>
 
 #include "kv/history/removed_parts.h"
+#include "kv/key_range.h"
 #include "kv/keys/key_codec.h"
 #include "kv/store/store.h"
 #include "paxos/base/status.h"
@@ -31,6 +33,8 @@ class Compaction : public std::enable_shared_from_this<Compaction> {
 
   // The store now holds a state of which this is the oldest revision.
   void SetOldest(uint64_t oldest) { oldest_ = oldest; }
+  // LevelDB has so many traces of deleted keys there that ranges are slow. They go with the next merge.
+  void OnLittered(KeyRange range);
 
   // The next small step of removal; null if there is none, or while other work is under way. To be run once, on any
   // thread.
@@ -44,6 +48,7 @@ class Compaction : public std::enable_shared_from_this<Compaction> {
       : store_(std::move(store)), oldest_(oldest), done_(done), removed_(std::move(removed)) {}
 
   std::function<void()> HandOut(std::function<void()> work);
+  std::function<void()> TakeMergeOfLittered();
   void RemoveSome(uint64_t oldest);
   // Removes what a change has made superfluous, about so many bytes. `older` is moved to it.
   uint64_t RemoveBefore(const Store::Cursor& change, Store::Cursor& older, leveldb::WriteBatch& batch);
@@ -51,6 +56,8 @@ class Compaction : public std::enable_shared_from_this<Compaction> {
 
   const std::shared_ptr<Store> store_;
   uint64_t oldest_;
+  std::optional<KeyRange> littered_;
+  uint64_t littered_from_ = 0;  // the first snapshot that surely has none of those keys
   std::atomic<bool> is_under_way_{false};
   // For the work while it is under way, and else for the applying thread.
   Revision done_;  // all changes up to here were walked over

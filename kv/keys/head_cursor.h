@@ -4,7 +4,9 @@
 // That may wait for the disk, and takes long where LevelDB still has traces of many deleted keys. So another thread can
 // do it ahead of the command that needs it.
 
+#include <atomic>
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -25,7 +27,10 @@ struct Head {
 struct HeadsAhead {
   KeyRange range;
   std::vector<Head> heads{};
-  bool is_complete = false;  // the range has no others
+  bool is_complete = false;             // the range has no others
+  std::atomic<uint64_t> bytes_read{0};  // from tables so far; any thread may look
+  // Where LevelDB had to pass far more than it found. It goes on to the next key that exists, even beyond the range.
+  std::optional<KeyRange> littered{};
 
   // Reads as many as show whether the range is within a budget of so many keys (limits.h).
   void Read(const Store::Snapshot& snapshot, size_t keys_max);

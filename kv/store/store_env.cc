@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "kv/store/counted_reads.h"
 #include "kv/store/memory_reads.h"
 #include "paxos/base/end_process.h"
 #include "paxos/base/status.h"
@@ -65,6 +66,7 @@ class RandomAccessFile final : public leveldb::RandomAccessFile {
   explicit RandomAccessFile(std::unique_ptr<paxos::File> file) : file_(std::move(file)) {}
 
   leveldb::Status Read(uint64_t offset, size_t size, leveldb::Slice* result, char* buffer) const override {
+    CountedReads::Add(size);
     if (!MemoryReads::IsOn()) return kv::Read(*file_, offset, size, result, buffer);
     const StatusOr<size_t> read = file_->ReadCachedTo(offset, size, buffer);
     if (absl::IsUnavailable(read.status())) MemoryReads::Miss();

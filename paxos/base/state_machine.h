@@ -98,6 +98,8 @@ class StateMachine {
   // Adds what other threads should do before this slot is applied, at once, so that `Apply` need not wait for the disk.
   // All of it must have ended by then. False, and nothing is added: ask again when all slots before it are applied.
   virtual bool ReadAhead(const SlotCommands& /*slot*/, std::vector<std::function<void()>>& /*reads*/) { return true; }
+  // A number that changes for as long as such a read gets on, where a single one can take long on a healthy disk.
+  virtual uint64_t ReadProgress() const { return 0; }
   // Applies slots in order, beginning with applied() + 1 and without gaps, and appends one answer for every command;
   // `answers` is null where nobody waits for them. The results depend on the state and the slots alone, not on how they
   // are grouped into calls. Bytes that are not a command of this state machine are answered with an error, the same on

@@ -23,6 +23,7 @@ void ApplyQueue::Add(std::vector<ChosenEntry> entries) {
 
 ApplyQueue::Batch ApplyQueue::Take() {
   if (std::exchange(was_taken_, false)) applied_at_ = clock_.Now();
+  if (reads_left_ > 0) NoteProgress();
   Batch batch;
   if (entries_.empty() || reads_left_ > 0 || !HasRested()) return batch;
   for (size_t bytes = 0; !entries_.empty() && bytes < kBytesAtOnce;) {
@@ -37,6 +38,11 @@ ApplyQueue::Batch ApplyQueue::Take() {
   }
   was_taken_ = !batch.entries.empty();
   return batch;
+}
+
+void ApplyQueue::NoteProgress() {
+  const uint64_t progress = state_machine_.ReadProgress();
+  if (std::exchange(progress_, progress) != progress) on_read_();
 }
 
 bool ApplyQueue::HasRested() {

@@ -44,6 +44,7 @@ class ApplyQueue {
   std::optional<BackgroundWork> TakeWork();
 
  private:
+  void NoteProgress();
   bool HasRested();
   // Whether all that the next slot needs is in memory. Else it is being read, with what those behind it need, or will
   // be once the slots before it are applied.
@@ -59,6 +60,7 @@ class ApplyQueue {
   Slot ready_;                                // what is needed up to this slot was read
   std::vector<std::function<void()>> reads_;  // that nobody has begun
   size_t reads_left_ = 0;                     // that have not ended
+  uint64_t progress_ = 0;                     // of those, at the last look
 };
 
 }  // namespace decree::paxos

@@ -49,6 +49,9 @@ AttemptError ReadAttemptError(const AttemptEnd& end, const std::string& endpoint
     error.detail = *end.detail;
     error.may_have_run = end.detail->outcome() != v1::ErrorDetail::OUTCOME_NOT_EXECUTED;
     error.asks_another = end.detail->reason() == v1::ErrorDetail::REASON_ASK_ANOTHER;
+    if (error.code == absl::StatusCode::kUnimplemented) {
+      error.text = StrCat(endpoint, " does not know this request (", error.text, "); is it a decreed of this version?");
+    }
     // That takes a while, and people want to know.
     if (end.detail->reason() == v1::ErrorDetail::REASON_DISK_FULL) error.is_transient = false;
     return error;

@@ -24,7 +24,7 @@ using paxos::ProposalEnd;
 constexpr Duration kForwardGrace = Milliseconds(200);
 // The pause before a write that found no room tries again.
 constexpr Duration kTryAgainAfter = Milliseconds(10);
-// How much work may be proposed and not applied: that of two whole ranges, or some tens of milliseconds.
+// How much work may be proposed and not applied: that of two whole ranges, about a tenth of a second.
 constexpr size_t kWorkMax = 4 << 20;
 
 // Whether this is the state machine's verdict on the request, which holds for all its copies.

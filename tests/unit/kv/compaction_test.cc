@@ -253,5 +253,28 @@ TEST_F(CompactionOnDiskTest, TheRoomOfDeletedKeysComesBack) {
   EXPECT_TRUE(CompactsTo(1u << 20));
 }
 
+TEST_F(CompactionOnDiskTest, ARangeThatMeetsManyDeletedKeysHasThemClearedAway) {
+  const auto key = [](int i) { return StrCat("k", i, std::string(2000, '.')); };
+  for (int i = 0; i < 6000; ++i) Apply(PutCommand(key(i), ""));
+  ASSERT_TRUE(home_->store()->Merge("", "\xff"));
+  // A reader keeps LevelDB from merging them away by itself.
+  std::shared_ptr<const View> reader = machine_->view();
+  for (int i = 0; i < 6000; ++i) Apply(DeleteCommand(key(i)));
+  reader.reset();
+  const auto bytes_read = [this, command = CommandOf("delete_range {prefix: 'j'}")] {
+    std::vector<std::function<void()>> reads;
+    machine_->ReadAhead({.slot = machine_->applied().Next(), .commands = {command}}, reads);
+    reads.at(0)();
+    const uint64_t bytes = machine_->ReadProgress();
+    Apply(command);
+    return bytes;
+  };
+  ASSERT_GT(bytes_read(), 10u << 20);
+  EXPECT_TRUE(Work());
+  // LevelDB may have been too busy.
+  for (int i = 0; i < 5 && bytes_read() > 4u << 20; ++i) Work();
+  EXPECT_LE(bytes_read(), 4u << 20);
+}
+
 }  // namespace
 }  // namespace decree::kv

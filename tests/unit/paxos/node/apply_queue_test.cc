@@ -118,5 +118,15 @@ TEST_F(ApplyQueueTest, ASlotMayWantAllBeforeItAppliedBeforeAnythingIsRead) {
   EXPECT_THAT(TakeAll(), ElementsAre(2));
 }
 
+TEST_F(ApplyQueueTest, ALongReadCountsAsLongAsItGetsOn) {
+  machine_.needs_disk = [](Slot) { return true; };
+  Add(1);
+  for (const int progress : {0, 0, 1, 2, 2}) {
+    machine_.read_progress = progress;
+    EXPECT_THAT(TakeAll(), IsEmpty());
+    EXPECT_EQ(reads_ended_, progress);
+  }
+}
+
 }  // namespace
 }  // namespace decree::paxos

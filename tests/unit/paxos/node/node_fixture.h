@@ -35,6 +35,7 @@ class EchoMachine final : public StateMachine {
     reads.emplace_back([this, slot = slot.slot] { on_read(slot); });
     return true;
   }
+  uint64_t ReadProgress() const override { return read_progress; }
   void Apply(std::span<const SlotCommands> slots, std::vector<CommandAnswer>* answers) override {
     for (const SlotCommands& slot : slots) {
       CHECK_EQ(slot.slot, applied_.Next());
@@ -65,6 +66,7 @@ class EchoMachine final : public StateMachine {
 
   std::vector<std::string> commands;
   size_t answered = 0;
+  uint64_t read_progress = 0;
   bool reads_next_only = false;
   bool is_full = false;
   Duration pause = Duration::zero();
