@@ -129,8 +129,9 @@ decree() { "$bin/decree" --endpoints "$(endpoints)" "$@"; }
 
 # ---- Processes, by pid and start time: a number that was given to another process is not ours ----
 
-# Nothing for a process that has ended, also if nobody has collected its status yet.
-started_at() { sed 's/.*) //' "/proc/$1/stat" 2>/dev/null | awk '$1 != "Z" { print $20 }'; }
+# Nothing for a process that has ended, also if nobody has collected its status yet. While it has further
+# threads it has its ports, too.
+started_at() { sed 's/.*) //' "/proc/$1/stat" 2>/dev/null | awk '$1 != "Z" || $18 > 1 { print $20 }'; }
 pid_of() {
   local pid since
   [ -f "$data/n$1.pid" ] || return 1
