@@ -46,15 +46,19 @@ SimMachine::~SimMachine() {
   env_.RunScheduled();
 }
 
+void SimMachine::EndIfCrashed() const {
+  if (files_.crashed()) throw paxos::SimulatedCrash();
+}
+
 void SimMachine::Settle() const {
   put_off_ = 0;
   env_.RunScheduled();
-  if (files_.crashed()) throw paxos::SimulatedCrash();
+  EndIfCrashed();
 }
 
 void SimMachine::SettleInTime() {
   if (!is_slow_ || ++put_off_ > kPutOffMax) return Settle();
-  if (files_.crashed()) throw paxos::SimulatedCrash();
+  EndIfCrashed();
 }
 
 Duration SimMachine::Pause() const {

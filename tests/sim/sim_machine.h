@@ -64,6 +64,9 @@ class SimMachine final : public paxos::StateMachine {
   Status GiveUp(uint64_t bytes) override;
   bool has_state() const override { return machine_->has_state(); }
 
+  // Throws SimulatedCrash if the process has ended within LevelDB, which is told from then on that all goes well.
+  void EndIfCrashed() const;
+
   // It has come to another state than it should.
   bool is_spoilt = false;
 

@@ -283,6 +283,8 @@ void SimNode::TakeTurn() {
     if (world_.swarm.faults.Has(Fault::kSlowStore)) disk_.DropCaches();
     process_->node->Turn();
     WorkInBackground();
+    // LevelDB works where a snapshot is thrown away, too, and a destructor cannot throw.
+    process_->machine->EndIfCrashed();
     if (inbox_.empty() && random_.Chance(0.5)) process_->node->OnIdle();
   } catch (const paxos::SimulatedCrash&) {
     world_.trace.Count("crash in the middle of a turn");

@@ -159,9 +159,12 @@ class Simulation {
     AwaitAllReady();
     bool written = false;
     last_client_->WriteAtLast("last", [&] { written = true; });
-    const Duration limit = 10 * world_.swarm.options.election_timeout_max + Seconds(2) + SnapshotTime() +
+    const Duration foreseen = SnapshotTime();
+    const Duration limit = 10 * world_.swarm.options.election_timeout_max + Seconds(2) + foreseen +
                            LinkTime(2 * LagOfTheLast().bytes + world_.swarm.links.queue_bytes_max);
-    CHECK(RunUntil([&] { return written; }, limit))
+    const auto is_written = [&] { return written; };
+    // A log is trimmed meanwhile if it may keep only little for others.
+    CHECK(RunUntil(is_written, limit) || RunUntil(is_written, SnapshotTime() - foreseen))
         << "no write goes through after the faults have stopped; " << Describe();
     for (const auto& node : nodes_) {
       if (node->IsAway() && !node->IsDiscarded()) node->Return();
