@@ -2,6 +2,7 @@
 
 #include <future>
 #include <set>
+#include <thread>
 
 #include <gmock/gmock.h>
 #include <grpcpp/create_channel.h>
@@ -15,17 +16,22 @@ namespace decree::process {
 namespace {
 
 TEST(OperationsTest, EachSeatIsSoldOnceThoughTheLeaderDies) {
-  constexpr size_t kSeats = 2000;
-  ProcessCluster cluster(3);
+  constexpr size_t kSeats = 200;  // The client's retry budget has to last for all requests.
+  ProcessCluster cluster(3, {.has_slow_disks = true});
   const uint32_t leader = cluster.AwaitLeader();
   std::vector<std::promise<StatusOr<v1::CounterResponse>>> answers(2 * kSeats);
   const auto client = cluster.NewClient(Seconds(60));
   const auto add = FromText<v1::AddRequest>(StrCat("key: 'sold' amount: 1 max: ", kSeats));
+  ASSERT_TRUE(client->Put("opens", "the session").ok());
+  // So that it dies with requests that the others have, and that are not answered.
+  for (uint32_t node = 1; node <= 3; ++node) cluster.DelaySyncs(node, Milliseconds(200));
   for (auto& answer : answers) client->Add(add, [&answer](auto response) { answer.set_value(std::move(response)); });
+  std::this_thread::sleep_for(Milliseconds(100));
+  cluster.Kill(leader);
+  for (uint32_t node = 1; node <= 3; ++node) cluster.DelaySyncs(node, Duration::zero());
   std::set<int64_t> seats;
   for (auto& answer : answers) {
     const StatusOr<v1::CounterResponse> response = answer.get_future().get();
-    if (cluster.IsRunning(leader)) cluster.Kill(leader);
     if (response.ok()) {
       EXPECT_TRUE(seats.insert(response->new_number()).second);
     } else {
