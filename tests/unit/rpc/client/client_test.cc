@@ -13,6 +13,7 @@
 #include <gtest/gtest.h>
 
 #include "paxos/base/posix_clock.h"
+#include "tests/support/from_text.h"
 #include "tests/unit/rpc/client/fake_node.h"
 
 namespace decree::rpc {
@@ -177,6 +178,22 @@ TEST_F(ImpatientTest, WhatHasWaitedInVainIsToldWhy) {
   EXPECT_TRUE(WaitFor([&] { return failed_ == 200; })) << failed_;
   // The client ends at once though some are waiting.
   Put(100);
+}
+
+// They would otherwise write without the guard, or return keys that were not asked for.
+TEST(ClientTest, WhatOlderNodesWouldIgnoreIsSentSoThatTheyRefuseIt) {
+  FakeNode node;
+  const auto client = *Client::Create({.endpoints = {node.address()}, .timeout = Seconds(60), .sessions = false});
+  const std::string guarded = "header {guard {key: 'lock'}}";
+  const auto ignore = [](const auto&) {};
+  client->Put(FromText<v1::PutRequest>(guarded), ignore);
+  EXPECT_EQ(node.AwaitBatch().requests(0).guarded_put().header().guard().key(), "lock");
+  client->Delete(FromText<v1::DeleteRequest>(guarded), ignore);
+  EXPECT_TRUE(node.AwaitBatch().requests(0).has_guarded_delete());
+  client->CompareAndSwap(FromText<v1::CompareAndSwapRequest>(guarded), ignore);
+  EXPECT_TRUE(node.AwaitBatch().requests(0).has_guarded_compare_and_swap());
+  client->Range(FromText<v1::RangeRequest>("prefix: 'a'"), ignore);
+  EXPECT_TRUE(node.AwaitBatch().requests(0).has_range());
 }
 
 }  // namespace
