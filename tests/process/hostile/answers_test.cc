@@ -207,7 +207,8 @@ TEST_F(HostileTest, StreamsThatAreNotRead) {
   ExpectOthersServed();
   // A large answer has no room before some of them are cut off: by the node, or by TCP, whose patience is as long. Then
   // it is the turn of those streams that have waited longer, but there is room for most of them at once.
-  const auto get = cluster_.NewClientOf(leader_, Seconds(30))->Get(kLarge);
+  // Each round takes over ten seconds, and there may be three.
+  const auto get = cluster_.NewClientOf(leader_, Seconds(60))->Get(kLarge);
   ASSERT_TRUE(get.ok()) << get.status();
   ExpectOthersServed();
 }
