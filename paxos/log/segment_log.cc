@@ -340,16 +340,15 @@ Status FileSegmentLog::StartSegment() {
   WriteIndex(last);
   segments_.Add(std::move(segment));
   needs_new_segment_ = false;
-  return OkStatus();
+  return spare_.Refill();
 }
 
 std::function<void()> FileSegmentLog::TakeBackgroundWork(bool may_grow) {
-  if (std::function<void()> removal = spare_.TakeRemoval()) return removal;
-  // A cluster that writes little shall not take the room. And the work slows the log's own syncs, so it is spread: it
-  // begins when the last segment is a quarter full, and is done when that is at three quarters.
+  if (std::function<void()> removal = spare_.TakeRemoval(may_grow)) return removal;
+  // The work slows the log's own syncs, so it is spread evenly, and only a little ahead of them. That way a cluster
+  // that writes little does not take the room, either.
   const uint64_t end = segments_.ContentsOf(segments_.last_number()).end;
-  const uint64_t quarter = options_.segment_bytes / 4;
-  return may_grow && end > quarter ? spare_.TakeWork(2 * (end - quarter)) : nullptr;
+  return may_grow && end > options_.zero_ahead_bytes ? spare_.TakeWork(end + end / 4) : nullptr;
 }
 
 void FileSegmentLog::OnIdle() {

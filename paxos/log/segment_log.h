@@ -26,7 +26,7 @@ namespace decree::paxos {
 
 struct LogOptions {
   // A group that is larger gets a segment of its own size.
-  uint64_t segment_bytes = 32 << 20;
+  uint64_t segment_bytes = 16 << 20;
   // By how much more than a group needs a segment's file grows, within `segment_bytes`.
   uint64_t zero_ahead_bytes = 256 << 10;
   // So much is kept of the newest records when the log is trimmed, for peers that were away for a little while.

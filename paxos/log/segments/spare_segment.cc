@@ -15,6 +15,9 @@ namespace {
 constexpr uint64_t kPieceBytesMin = 256 << 10;
 constexpr uint64_t kPieceBytesMax = 1 << 20;
 
+// Never written to, so it takes no memory.
+char zeros[kPieceBytesMax];
+
 }  // namespace
 
 // Used by the work while it is under way, and else by the log's thread.
@@ -28,10 +31,9 @@ struct SpareSegment::Making {
     if (file == nullptr) {
       ASSIGN_OR_RETURN(file, files.Create(path));
     }
-    const std::string zeros(static_cast<size_t>(piece_bytes), '\0');
-    RETURN_IF_ERROR(file->Write(zeroed, zeros));
+    RETURN_IF_ERROR(file->Write(zeroed, {zeros, static_cast<size_t>(piece_bytes)}));
     RETURN_IF_ERROR(file->Sync());
-    zeroed += zeros.size();
+    zeroed += piece_bytes;
     return OkStatus();
   }
 };
@@ -74,12 +76,39 @@ std::optional<BlankFile> SpareSegment::Take() {
 }
 
 Status SpareSegment::Recycle(const std::string& path) {
-  ASSIGN_OR_RETURN(const bool is_spare, MakeSpare(path));
-  if (!is_spare) unused_.push_back(path);
+  ASSIGN_OR_RETURN(const bool fits, HasTheSize(path));
+  if (fits && !next_.has_value()) {
+    next_ = path;
+  } else {
+    unused_.push_back(path);
+  }
+  return Refill();
+}
+
+StatusOr<bool> SpareSegment::HasTheSize(const std::string& path) const {
+  ASSIGN_OR_RETURN(const std::unique_ptr<File> file, files_.Open(path));
+  ASSIGN_OR_RETURN(const uint64_t size, file->Size());
+  return size == bytes_;
+}
+
+Status SpareSegment::Refill() {
+  // Where there was no room for a new file, a trimmed one has it.
+  const bool is_needed = making_ == nullptr || (!IsUnderWay() && making_->has_failed);
+  if (!is_needed || !next_.has_value()) return OkStatus();
+  ASSIGN_OR_RETURN(std::unique_ptr<File> file, files_.Open(*next_));
+  RARE_CASE("a segment was recycled");
+  const Status renamed = files_.Rename(*next_, path_);
+  // The name needs room, too.
+  if (absl::IsResourceExhausted(renamed)) return OkStatus();
+  RETURN_IF_ERROR(renamed);
+  next_.reset();
+  making_ = std::make_shared<Making>();
+  making_->file = std::move(file);
   return OkStatus();
 }
 
-std::function<void()> SpareSegment::TakeRemoval() {
+std::function<void()> SpareSegment::TakeRemoval(bool may_keep) {
+  if (!may_keep && next_.has_value()) unused_.push_back(*std::exchange(next_, std::nullopt));
   if (unused_.empty()) return nullptr;
   std::string path = std::move(unused_.back());
   unused_.pop_back();
@@ -87,23 +116,6 @@ std::function<void()> SpareSegment::TakeRemoval() {
     const Status removed = files.Remove(path);
     LOG_IF(WARNING, !removed.ok()) << "a trimmed segment stays until the next start: " << removed;
   };
-}
-
-StatusOr<bool> SpareSegment::MakeSpare(const std::string& path) {
-  // Where there was no room for a new file, this one has it.
-  const bool has_failed = making_ != nullptr && !IsUnderWay() && making_->has_failed;
-  if (making_ != nullptr && !has_failed) return false;
-  ASSIGN_OR_RETURN(std::unique_ptr<File> file, files_.Open(path));
-  ASSIGN_OR_RETURN(const uint64_t size, file->Size());
-  if (size != bytes_) return false;
-  RARE_CASE("a segment was recycled");
-  const Status renamed = files_.Rename(path, path_);
-  // The name needs room, too.
-  if (absl::IsResourceExhausted(renamed)) return false;
-  RETURN_IF_ERROR(renamed);
-  making_ = std::make_shared<Making>();
-  making_->file = std::move(file);
-  return true;
 }
 
 }  // namespace decree::paxos

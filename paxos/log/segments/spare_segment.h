@@ -3,7 +3,7 @@
 //
 // A sync of a file that has grown writes its metadata too, and takes half as long again. In this file a sync never
 // does. The zeros are written piece by piece beside the log's thread. A segment that was trimmed is used again, so a
-// log that is trimmed as fast as it is written needs no more room on the disk.
+// log that is trimmed as fast as it is written neither takes room on the disk nor frees any, which holds up its syncs.
 //
 // For the log's thread.
 
@@ -32,22 +32,25 @@ class SpareSegment {
   std::function<void()> TakeWork(uint64_t needed);
   // The file, if it is ready; it is the caller's now.
   std::optional<BlankFile> Take();
-  // Makes a file that the log has no more use for the spare one, or has it removed.
+  // Makes a file that the log has no more use for the spare one, or the one after that, or has it removed.
   Status Recycle(const std::string& path);
-  // Removes one of those files; null if there is none. To be run like the work above: it takes the file system tens of
-  // milliseconds to free so much, and a node that has caught up lets the others trim many segments at once.
-  std::function<void()> TakeRemoval();
+  // After `Take`: makes the file that was kept for this the spare one, if there is such a file.
+  Status Refill();
+  // Removes one of the files that are not needed; null if there is none. To be run like the work above: it takes the
+  // file system tens of milliseconds to free so much, and a node that has caught up lets the others trim many segments
+  // at once. Without `may_keep` none is kept but the spare one.
+  std::function<void()> TakeRemoval(bool may_keep);
 
  private:
   struct Making;
 
   bool IsUnderWay() const;
-  // False if there is one already, or this one has another size.
-  StatusOr<bool> MakeSpare(const std::string& path);
+  StatusOr<bool> HasTheSize(const std::string& path) const;
 
   FileSystem& files_;
   const std::string path_;
   const uint64_t bytes_;
+  std::optional<std::string> next_;  // a trimmed segment, under its old name
   std::vector<std::string> unused_;
   std::shared_ptr<Making> making_;  // null: there is no such file
 };

@@ -54,10 +54,10 @@ TEST_F(SpareSegmentTest, IsMadeAsFastAsTheLogGrows) {
   Open();
   const std::string value(kMiB, 'x');
   Append({AcceptedAt(1, value)});
-  EXPECT_TRUE(Work());
-  EXPECT_FALSE(Work());
-  EXPECT_LT(Spare().size(), kMiB);
-  Append({AcceptedAt(2, value), AcceptedAt(3, value)});
+  while (Work()) continue;
+  EXPECT_GT(Spare().size(), kMiB);
+  EXPECT_LT(Spare().size(), 2 * kMiB);
+  Append({AcceptedAt(2, value), AcceptedAt(3, value), AcceptedAt(4, value.substr(kMiB / 2))});
   while (Work()) continue;
   EXPECT_EQ(Spare().size(), options_.segment_bytes);
 }
@@ -80,12 +80,25 @@ TEST_F(SpareSegmentTest, IsMadeOfASegmentThatWasTrimmed) {
   EXPECT_EQ(Spare().size(), options_.segment_bytes) << "one of the two";
   EXPECT_NE(Spare(), zeros_);
   AppendSlots(6, 6);
-  EXPECT_TRUE(Work()) << "the other one goes";
   EXPECT_TRUE(Work());
+  EXPECT_FALSE(Work());
   EXPECT_EQ(Spare(), zeros_);
   AppendSlots(7, 7);
   EXPECT_EQ(SizeOf(4), options_.segment_bytes);
   EXPECT_EQ(Contents().size(), 3u);
+}
+
+TEST_F(SpareSegmentTest, OneThatIsTrimmedWhileThereIsASpareOneIsTheNext) {
+  AppendSlots(1, 3);
+  ASSERT_TRUE(Work());
+  const std::string trimmed = files_.Contents(SegmentPath(1));
+  ASSERT_EQ(log_->Trim(Slot(2), Slot::Max()), Slot(2));
+  EXPECT_FALSE(Work()) << "it is not removed";
+  AppendSlots(4, 5);
+  EXPECT_EQ(Spare(), trimmed);
+  EXPECT_FALSE(files_.Exists(SegmentPath(1)));
+  EXPECT_TRUE(Work());
+  EXPECT_EQ(Spare(), zeros_);
 }
 
 TEST_F(SpareSegmentTest, ASegmentOfItsOwnSizeIsNotUsedAgain) {

@@ -144,7 +144,7 @@ TEST_F(ServerOptionsTest, WhatIsPrintedCanBeFedBack) {
   const std::string printed = given.config;
   EXPECT_THAT(printed, HasSubstr("requests-max = 77\n"));
   EXPECT_THAT(printed, HasSubstr("lease = \"off\"\n"));
-  EXPECT_THAT(printed, HasSubstr("segment-size = \"32MiB\"\n"));
+  EXPECT_THAT(printed, HasSubstr("segment-size = \"16MiB\"\n"));
   EXPECT_THAT(printed, HasSubstr("heartbeat = \"100ms\"\n"));
   std::ofstream(file_) << printed;
   const CommandLine line = Parse({"serve", "--config", file_});
