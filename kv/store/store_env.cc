@@ -14,6 +14,8 @@ namespace {
 
 // A table is written in blocks of 4 KiB.
 constexpr size_t kBufferBytes = 64 << 10;
+// The log's syncs wait for all that the device was given before. So it gets a table in pieces, and not at its sync.
+constexpr uint64_t kWriteBackBytes = 512 << 10;
 
 bool IsLog(std::string_view path) { return path.ends_with(".log"); }
 
@@ -106,6 +108,12 @@ class WritableFile final : public leveldb::WritableFile {
     const Status written = room_.Try([this] { return file_->Write(size_, buffer_); });
     size_ += buffer_.size();
     buffer_.clear();
+    if (size_ - written_back_ >= kWriteBackBytes) {
+      // Whole pages only: the last would be written twice.
+      const uint64_t end = size_ - size_ % kWriteBackBytes;
+      file_->BeginWriteBack(written_back_, end - written_back_);
+      written_back_ = end;
+    }
     return ToLevelDb(written);
   }
 
@@ -114,7 +122,8 @@ class WritableFile final : public leveldb::WritableFile {
   const std::string path_;
   const std::unique_ptr<paxos::File> file_;
   std::string buffer_;
-  uint64_t size_ = 0;  // bytes written
+  uint64_t size_ = 0;          // bytes written
+  uint64_t written_back_ = 0;  // of those, what the device was told to take in
   bool has_name_ = false;
 };
 

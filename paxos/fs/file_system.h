@@ -33,6 +33,9 @@ class File {
   StatusOr<std::string> Read(uint64_t offset, size_t size) const;
   // Writes all of `bytes`, growing the file if it must. Not durable until Sync.
   virtual Status Write(uint64_t offset, std::string_view bytes) = 0;
+  // Has the device begin to take in these bytes, so that a `Sync` is left with less to do. Promises nothing, and an
+  // error shows at that sync.
+  virtual void BeginWriteBack(uint64_t /*offset*/, uint64_t /*size*/) {}
   // On return all that was written is durable (fdatasync). After an error nothing is known of what
   // was: the kernel may have dropped the pages. Never try again on the same file.
   virtual Status Sync() = 0;

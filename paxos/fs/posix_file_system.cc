@@ -137,6 +137,11 @@ class PosixFile final : public File {
     return OkStatus();
   }
 
+  void BeginWriteBack(uint64_t offset, uint64_t size) override {
+    // The flags that wait would also take an error away from the next sync.
+    sync_file_range(descriptor_.number(), static_cast<off_t>(offset), static_cast<off_t>(size), SYNC_FILE_RANGE_WRITE);
+  }
+
   Status Sync() override {
     // Not repeated: what a first attempt lost, a second would report as done. So it must not be interrupted, as some
     // file systems let it be.

@@ -114,6 +114,11 @@ class SimulatedFileSystem::OpenFile final : public File {
     return missing == 0 ? OkStatus() : FullError();
   }
 
+  void BeginWriteBack(uint64_t offset, uint64_t size) override {
+    CHECK_LE(offset + size, inode_->bytes.size());
+    files_.written_back_bytes_ += size;
+  }
+
   Status Sync() override {
     CheckAlive();
     if (const Status error = files_.TakeError(Operation::kSync); !error.ok()) {

@@ -62,6 +62,8 @@ class SimulatedFileSystem final : public FileSystem {
 
   // How many files are open, by processes that are gone too.
   size_t open_files() const { return *open_files_; }
+  // What `File::BeginWriteBack` was called for so far.
+  uint64_t written_back_bytes() const { return written_back_bytes_; }
 
   // The same disk once more, for a test to crash.
   std::unique_ptr<SimulatedFileSystem> Clone(uint64_t seed) const;
@@ -119,6 +121,7 @@ class SimulatedFileSystem final : public FileSystem {
   uint64_t size_ = kUnlimited;
   uint64_t full_at_ = 0;
   uint64_t cache_drops_ = 0;
+  uint64_t written_back_bytes_ = 0;
 };
 
 }  // namespace decree::paxos

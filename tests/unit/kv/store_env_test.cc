@@ -53,6 +53,13 @@ TEST_F(StoreEnvTest, ALogOnTheDiskIsRemoved) {
   EXPECT_FALSE(files_.Exists("store/000003.log"));
 }
 
+TEST_F(StoreEnvTest, ATableIsOnItsWayToTheDeviceBeforeItIsSynced) {
+  constexpr uint64_t kMiB = 1 << 20;
+  const auto table = Make("store/000004.ldb");
+  for (int i = 0; i < 1100; ++i) ASSERT_TRUE(table->Append(std::string(4000, 'x')).ok());
+  EXPECT_EQ(files_.written_back_bytes(), 4 * kMiB);
+}
+
 TEST_F(StoreEnvTest, WhatIsSmallIsGatheredUntilItIsSyncedOrClosed) {
   const auto table = Make("store/000004.ldb");
   EXPECT_TRUE(table->Append("a ").ok());
