@@ -117,10 +117,10 @@ std::function<void()> StateMachine::TakeRemoval() {
   return work != nullptr ? work : compaction_->TakeRemoval();
 }
 
-std::function<void()> StateMachine::TakeMerge() {
+std::function<void()> StateMachine::TakeMerge(uint64_t gain_bytes_min) {
   // Else it would keep what was removed since.
   view_.reset();
-  return compaction_->TakeMerge();
+  return compaction_->TakeMerge(gain_bytes_min);
 }
 
 std::shared_ptr<const paxos::SnapshotReader> StateMachine::TakeSnapshot() {

@@ -101,7 +101,7 @@ class StateMachine final : public paxos::StateMachine {
   // ---- Removing what compactions have let go of (history/compaction.h), and states that were replaced ----
 
   std::function<void()> TakeRemoval();
-  std::function<void()> TakeMerge();
+  std::function<void()> TakeMerge(uint64_t gain_bytes_min = kMergeGainBytesMin);
 
   Sessions::Usage session_usage() const { return sessions_.usage(); }
 

@@ -113,11 +113,11 @@ std::function<void()> Compaction::TakeMergeOfLittered() {
   });
 }
 
-std::function<void()> Compaction::TakeMerge() {
+std::function<void()> Compaction::TakeMerge(uint64_t gain_bytes_min) {
   if (is_under_way_.load(std::memory_order_acquire) || done_ < Revision{oldest_, Revision::kLastSub}) return nullptr;
   if (littered_.has_value() && !store_->snapshots().HasBefore(littered_from_)) return TakeMergeOfLittered();
   if (store_->snapshots().HasBefore(unseen_from_)) return nullptr;
-  const RemovedParts::Stretch due = removed_.FindDue(*store_);
+  const RemovedParts::Stretch due = removed_.FindDue(*store_, gain_bytes_min);
   if (due.first == due.end || store_->IsFlushing()) return nullptr;
   return HandOut([this, due] {
     if (!store_->Merge(ChangeKey({.main = due.first}), ChangeKey({.main = due.end}))) return;

@@ -40,8 +40,8 @@ class Compaction : public std::enable_shared_from_this<Compaction> {
   // thread.
   std::function<void()> TakeRemoval();
   // The same for giving room back, which takes LevelDB up to about a second. Null also while LevelDB is busy, or
-  // somebody reads a state that has what was removed.
-  std::function<void()> TakeMerge();
+  // somebody reads a state that has what was removed, or there is less to gain than this.
+  std::function<void()> TakeMerge(uint64_t gain_bytes_min);
 
  private:
   Compaction(std::shared_ptr<Store> store, uint64_t oldest, Revision done, RemovedParts removed)

@@ -11,8 +11,6 @@ namespace {
 
 // So many revisions make a part.
 constexpr uint64_t kRevisions = 1 << 14;
-// Before a merge LevelDB writes its memory to disk, so it must be worth it.
-constexpr uint64_t kBytesMin = 16 << 20;
 // So much is merged at once, or one part: LevelDB does nothing else meanwhile but write its memory to disk.
 constexpr uint64_t kMergedBytes = 64 << 20;
 
@@ -40,7 +38,7 @@ void RemovedParts::Add(Revision revision, uint64_t bytes) {
   changed_.insert(number);
 }
 
-RemovedParts::Stretch RemovedParts::FindDue(const Store& store) {
+RemovedParts::Stretch RemovedParts::FindDue(const Store& store, uint64_t gain_bytes_min) {
   Stretch due;
   uint64_t due_bytes = 0;  // in the store
   uint64_t removed = 0;
@@ -49,7 +47,7 @@ RemovedParts::Stretch RemovedParts::FindDue(const Store& store) {
     const Stretch own = {.first = number * kRevisions, .end = (number + 1) * kRevisions};
     const uint64_t bytes = store.SizeBytes(ChangeKey({.main = own.first}), ChangeKey({.main = own.end}));
     // LevelDB may have merged it by itself, and then there is nothing to win before much more is removed.
-    part.enough = bytes == 0 ? part.bytes + kBytesMin : bytes / 2;
+    part.enough = bytes == 0 ? part.bytes + kMergeGainBytesMin : bytes / 2;
     if (part.bytes < part.enough) continue;
     removed += std::min(part.bytes, bytes);
     const bool is_first = due.first == due.end;
@@ -57,7 +55,7 @@ RemovedParts::Stretch RemovedParts::FindDue(const Store& store) {
     due = {.first = is_first ? own.first : due.first, .end = own.end};
     due_bytes += bytes;
   }
-  return removed < kBytesMin ? Stretch() : due;
+  return removed < gain_bytes_min ? Stretch() : due;
 }
 
 void RemovedParts::OnMerged(Stretch stretch) {

@@ -17,6 +17,9 @@
 
 namespace decree::kv {
 
+// Before a merge LevelDB writes its memory to disk, and merges all its newest tables, so it must be worth it.
+inline constexpr uint64_t kMergeGainBytesMin = 16 << 20;
+
 class RemovedParts {
  public:
   // Reads the sums from the store. kDataLoss if they are malformed.
@@ -30,8 +33,9 @@ class RemovedParts {
     uint64_t first = 0;
     uint64_t end = 0;
   };
-  // Some neighbouring parts that are due; nothing to merge if the stretch is empty.
-  Stretch FindDue(const Store& store);
+  // Some neighbouring parts that are due; nothing to merge if the stretch is empty. It is empty, too, unless all that
+  // are due would give back `gain_bytes_min` together.
+  Stretch FindDue(const Store& store, uint64_t gain_bytes_min);
   // The stretch was merged.
   void OnMerged(Stretch stretch);
 

@@ -19,21 +19,29 @@ Duration RestAfter(Duration worked, Duration behind) {
   return worked * (kRest * ToMilliseconds(left)) / ToMilliseconds(kNoneFrom);
 }
 
+uint64_t MergeGainWanted(Duration quiet) {
+  constexpr Duration kQuietFrom = Seconds(3);
+  return quiet < kQuietFrom ? 4 * kv::kMergeGainBytesMin : kv::kMergeGainBytesMin;
+}
+
 StoreUpkeep::StoreUpkeep(EventLoop& loop, kv::StateMachine& machine)
     : loop_(loop),
       machine_(machine),
       thread_(loop),
       timer_(loop.timers(), [this] { Go(); }),
-      behind_since_(loop.Now()) {
+      behind_since_(loop.Now()),
+      removed_at_(loop.Now()) {
   timer_.Set(loop_.Now() + kIdleFor);
 }
 
 void StoreUpkeep::Go() {
   if (is_closing_) return;
   std::function<void()> work = machine_.TakeRemoval();
-  if (work == nullptr) {
+  if (work != nullptr) {
+    removed_at_ = loop_.Now();
+  } else {
     behind_since_ = loop_.Now();
-    work = machine_.TakeMerge();
+    work = machine_.TakeMerge(MergeGainWanted(loop_.Now() - removed_at_));
   }
   if (work == nullptr) return timer_.Set(loop_.Now() + kIdleFor);
   thread_.Run(std::move(work), [this, began = loop_.Now()] {

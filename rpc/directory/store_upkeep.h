@@ -3,6 +3,7 @@
 //
 // For the loop's thread.
 
+#include <cstdint>
 #include <functional>
 
 #include "kv/state_machine.h"
@@ -14,6 +15,10 @@ namespace decree::rpc {
 // How long to rest after so much work: three times as long, but less the longer removal has been behind. For the store
 // grows meanwhile, and with many deletions faster than a rested removal makes up for.
 Duration RestAfter(Duration worked, Duration behind);
+
+// How many bytes a merge must give back, when nothing was removed for so long. While more keeps coming LevelDB merges
+// much of it by itself, and a merge of ours would have it do the same work twice.
+uint64_t MergeGainWanted(Duration quiet);
 
 class StoreUpkeep {
  public:
@@ -30,6 +35,7 @@ class StoreUpkeep {
   BackgroundThreads thread_;
   Timer timer_;
   Time behind_since_;  // when there was last nothing to remove
+  Time removed_at_;    // when there was last something
   bool is_closing_ = false;
 };
 

@@ -235,6 +235,15 @@ TEST_F(CompactionOnDiskTest, TheRoomComesBack) {
   EXPECT_EQ(machine_->Get("key7")->value.size(), 2000u);
 }
 
+TEST_F(CompactionOnDiskTest, NothingIsMergedForLessThanIsWanted) {
+  for (int i = 0; i < 20'000; ++i) Apply(PutCommand(StrCat("key", i % 100), std::string(2000, 'v')));
+  Apply(CompactCommand(machine_->state().revision));
+  while (const std::function<void()> step = machine_->TakeRemoval()) step();
+  while (home_->store()->IsFlushing()) std::this_thread::sleep_for(Milliseconds(1));
+  EXPECT_EQ(machine_->TakeMerge(64 << 20), nullptr);
+  EXPECT_NE(machine_->TakeMerge(16 << 20), nullptr);
+}
+
 TEST_F(CompactionOnDiskTest, WhatSomebodyReadsIsMergedAfterwards) {
   for (int i = 0; i < 20'000; ++i) Apply(PutCommand(StrCat("key", i % 100), std::string(2000, 'v')));
   std::shared_ptr<const paxos::SnapshotReader> backup = machine_->TakeSnapshot();

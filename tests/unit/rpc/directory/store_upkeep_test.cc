@@ -12,5 +12,10 @@ TEST(RestAfterTest, ItIsShorterTheLongerRemovalHasBeenBehind) {
   EXPECT_EQ(RestAfter(Milliseconds(20), Seconds(3600)), Seconds(0));
 }
 
+TEST(MergeGainWantedTest, ItIsHigherWhileMoreIsRemoved) {
+  EXPECT_GT(MergeGainWanted(Seconds(1)), kv::kMergeGainBytesMin);
+  EXPECT_EQ(MergeGainWanted(Seconds(5)), kv::kMergeGainBytesMin);
+}
+
 }  // namespace
 }  // namespace decree::rpc
