@@ -32,6 +32,7 @@ add_library(decree_kv STATIC
   state_machine.cc
   store/flush_watch.cc
   store/room_wait.cc
+  store/staged_writes.cc
   store/store.cc
   store/store_env.cc
   store/store_home.cc
@@ -41,4 +42,5 @@ add_library(decree_kv STATIC
   view.cc
 )
 add_library(decree::kv ALIAS decree_kv)
-target_link_libraries(decree_kv PUBLIC decree::kv_limits decree::paxos_fs decree_proto absl::flat_hash_set absl::node_hash_map absl::hash leveldb::leveldb)
+target_link_libraries(decree_kv PUBLIC decree::kv_limits decree::paxos_fs decree_proto
+  absl::flat_hash_map absl::flat_hash_set absl::node_hash_map absl::hash leveldb::leveldb)

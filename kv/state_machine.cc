@@ -14,8 +14,6 @@
 namespace decree::kv {
 namespace {
 
-// When many slots are applied at once, the batch is written whenever it reaches this size.
-constexpr size_t kBatchBytes = 4 << 20;
 // A session's id is its position in the log: the slot, with the index within the slot in the lowest bits.
 constexpr int kIndexBits = 20;
 // Slots that may cause this much work (operations/needs.h) are not applied together, however small they are.
@@ -36,7 +34,9 @@ void PutDetail(std::string& out, const v1::CommandResult& result) {
 
 // Serialises a result deterministically, independently of Protobuf's version.
 std::string ResultBytes(const v1::CommandResult& result) {
+  constexpr size_t kUsualBytes = 64;
   std::string out;
+  out.reserve(kUsualBytes);
   PutU8(out, static_cast<uint8_t>(result.refusal()));
   PutU64(out, result.revision());
   PutU8(out, static_cast<uint8_t>((result.found() ? 1 : 0) | (result.changed() ? 2 : 0)));
@@ -87,24 +87,24 @@ RequestFate StateMachine::FateOf(uint64_t session, uint64_t number, v1::CommandR
 }
 
 std::string StateMachine::StoredAnswer(uint64_t session, uint64_t number) const {
-  const std::optional<std::string> block = store_->Get(AnswersKey(session, sessions_.KeptOf(session, number).block));
+  const std::optional<std::string> block = writes_->Get(AnswersKey(session, sessions_.KeptOf(session, number).block));
   CHECK(block.has_value()) << "the store has lost answers of session " << session;
   return RequireAnswer(*block, number);
 }
 
 std::optional<v1::KeyValue> StateMachine::PreviousOf(const v1::CommandResult& result) const {
-  return ToPrevious(store_->Get(ChangeKey({.main = Telling(result).previous_revision()})));
+  return ToPrevious(writes_->Get(ChangeKey({.main = Telling(result).previous_revision()})));
 }
 
 bool StateMachine::PreviousFromMemory(const v1::CommandResult& result, std::optional<v1::KeyValue>& previous) const {
   std::optional<std::string> change;
-  if (!store_->GetFromMemory(ChangeKey({.main = Telling(result).previous_revision()}), change)) return false;
+  if (!writes_->GetFromMemory(ChangeKey({.main = Telling(result).previous_revision()}), change)) return false;
   previous = ToPrevious(change);
   return true;
 }
 
 std::shared_ptr<const View> StateMachine::view() {
-  if (view_ == nullptr) view_ = std::make_shared<const View>(state_, store_->TakeSnapshot());
+  if (view_ == nullptr) view_ = std::make_shared<const View>(state_, CurrentStore().TakeSnapshot());
   return view_;
 }
 
@@ -124,7 +124,7 @@ std::function<void()> StateMachine::TakeMerge(uint64_t gain_bytes_min) {
 }
 
 std::shared_ptr<const paxos::SnapshotReader> StateMachine::TakeSnapshot() {
-  return std::make_shared<const StateReader>(*store_, state_.applied);
+  return std::make_shared<const StateReader>(CurrentStore(), state_.applied);
 }
 
 std::unique_ptr<paxos::SnapshotWriter> StateMachine::ReceiveSnapshot(paxos::Slot slot, uint64_t bytes) {
@@ -158,7 +158,8 @@ StateMachine::StateMachine(StoreHome& home, std::shared_ptr<Store> store, std::s
       times_(std::move(times)),
       compaction_(std::move(compaction)),
       sessions_(std::move(sessions)),
-      newest_(std::make_unique<NewestRecords>(*store_, memory)) {}
+      writes_(std::make_unique<StagedWrites>(*store_)),
+      newest_(std::make_unique<NewestRecords>(*writes_, memory)) {}
 
 StatusOr<std::unique_ptr<StateMachine>> StateMachine::Open(StoreHome& home, std::shared_ptr<Store> opened,
                                                            const std::string& owner, const MemoryOptions& memory) {
@@ -213,7 +214,7 @@ std::function<void()> StateMachine::ReadRangeAhead(const RangeLookup& lookup) {
   const auto ahead = std::make_shared<HeadsAhead>();
   ahead->range = lookup.range;
   ranges_ahead_.push_back(ahead);
-  const std::shared_ptr<const Store::Snapshot> snapshot = store_->TakeSnapshot();
+  const std::shared_ptr<const Store::Snapshot> snapshot = CurrentStore().TakeSnapshot();
   return [ahead, snapshot, keys_max = lookup.keys_max] { ahead->Read(*snapshot, keys_max); };
 }
 
@@ -243,7 +244,7 @@ bool StateMachine::IsInMemory(const Lookup& lookup) {
 }
 
 void StateMachine::Apply(std::span<const paxos::SlotCommands> slots, std::vector<paxos::CommandAnswer>* answers) {
-  Overlay overlay(*store_, *newest_, state_.digest);
+  Overlay overlay(*writes_, *newest_, state_.digest);
   overlay.SetAhead(TakeRangesAhead());
   last_bytes_ = 0;
   for (const paxos::SlotCommands& slot : slots) {
@@ -270,7 +271,7 @@ void StateMachine::Apply(std::span<const paxos::SlotCommands> slots, std::vector
     sessions_.EndSlot(overlay);
     state_.applied = slot.slot;
     state_.digest = overlay.digest();
-    if (overlay.bytes() >= kBatchBytes) Flush(overlay);
+    if (writes_->IsFull()) Flush(overlay);
   }
   Flush(overlay);
 }
@@ -281,10 +282,19 @@ void StateMachine::Flush(Overlay& overlay) {
   overlay.PutMeta(Meta::kState, EncodeState(state_));
   last_bytes_ += overlay.bytes();
   overlay.Flush();
+  writes_->Seal(state_.applied.value());
+  // Nothing is removed before the store knows that it cannot be read any more.
+  if (writes_->IsFull() || state_.oldest != compaction_->oldest()) writes_->WriteOut();
   compaction_->SetOldest(state_.oldest);
-  store_->Mark(state_.applied.value());
   view_.reset();
 }
+
+Store& StateMachine::CurrentStore() {
+  writes_->WriteOut();
+  return *store_;
+}
+
+void StateMachine::BeginCheckpoint() { CurrentStore().BeginFlush(); }
 
 v1::CommandResult StateMachine::Execute(std::string_view bytes, const Position& position, Overlay& overlay) {
   v1::CommandResult result;

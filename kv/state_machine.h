@@ -29,6 +29,7 @@
 #include "kv/keys/overlay.h"
 #include "kv/operations/needs.h"
 #include "kv/sessions/sessions.h"
+#include "kv/store/staged_writes.h"
 #include "kv/store/store.h"
 #include "kv/store/store_home.h"
 #include "kv/view.h"
@@ -51,7 +52,7 @@ class StateMachine final : public paxos::StateMachine {
 
   paxos::Slot applied() const override { return state_.applied; }
   paxos::Slot durable() const override { return std::max(found_, paxos::Slot(store_->durable_mark())); }
-  void BeginCheckpoint() override { store_->BeginFlush(); }
+  void BeginCheckpoint() override;
   std::string configuration() const override { return configuration_; }
   paxos::LogTime log_time() const override { return state_.log_time; }
   uint64_t digest() const override { return state_.digest; }
@@ -138,6 +139,8 @@ class StateMachine final : public paxos::StateMachine {
   void Stamp(v1::CommandResult& result) const;
   std::string StoredAnswer(uint64_t session, uint64_t number) const;
   void Flush(Overlay& overlay);
+  // Brings the store up to the applied slot. Not while one is being applied.
+  Store& CurrentStore();
 
   // None of these is constant: a whole state can be replaced.
   StoreHome* home_;
@@ -150,6 +153,7 @@ class StateMachine final : public paxos::StateMachine {
   RevisionTimes times_;
   std::shared_ptr<Compaction> compaction_;
   Sessions sessions_;
+  std::unique_ptr<StagedWrites> writes_;
   std::unique_ptr<NewestRecords> newest_;
   std::shared_ptr<const View> view_;   // null after an `Apply` until it is needed
   size_t last_bytes_ = 0;              // that the last `Apply` has written

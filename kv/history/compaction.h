@@ -33,6 +33,7 @@ class Compaction : public std::enable_shared_from_this<Compaction> {
 
   // The store now holds a state of which this is the oldest revision.
   void SetOldest(uint64_t oldest) { oldest_ = oldest; }
+  uint64_t oldest() const { return oldest_; }
   // LevelDB has so many traces of deleted keys there that ranges are slow. They go with the next merge.
   void OnLittered(KeyRange range);
 

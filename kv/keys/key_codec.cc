@@ -15,9 +15,9 @@ constexpr size_t kMarkBytes = 2;
 // Numbers are big-endian, so that they sort like their bytes.
 template <typename Raw>
 void PutOrdered(std::string& out, Raw value) {
-  for (int shift = 8 * (sizeof(value) - 1); shift >= 0; shift -= 8) {
-    out.push_back(static_cast<char>(value >> shift));
-  }
+  char bytes[sizeof(value)];
+  for (size_t i = sizeof(value); i > 0; value >>= 8) bytes[--i] = static_cast<char>(value);
+  out.append(bytes, sizeof(bytes));
 }
 
 template <typename Raw>

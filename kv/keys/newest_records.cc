@@ -13,9 +13,9 @@ constexpr char kDiffers[] = "what is known of a key in memory differs";
 
 }  // namespace
 
-NewestRecords::NewestRecords(const Store& store, const MemoryOptions& options)
+NewestRecords::NewestRecords(const StagedWrites& store, const MemoryOptions& options)
     : store_(store), index_(options.key_index_bytes), cache_(options.record_cache_bytes) {
-  index_.Load(store);
+  index_.Load(store.store());
 }
 
 std::optional<KeyCounters> NewestRecords::CountersOf(std::string_view key) {

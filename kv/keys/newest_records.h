@@ -1,5 +1,5 @@
 #pragma once
-// The current records of keys, as of the last batch written, from memory if possible and otherwise from the store.
+// The current records of keys, as of the last batch applied, from memory if possible and otherwise from the store.
 //
 // Not thread-safe.
 
@@ -11,7 +11,7 @@
 #include "kv/keys/key_index.h"
 #include "kv/keys/key_record.h"
 #include "kv/keys/record_cache.h"
-#include "kv/store/store.h"
+#include "kv/store/staged_writes.h"
 
 namespace decree::kv {
 
@@ -22,8 +22,8 @@ struct MemoryOptions {
 
 class NewestRecords {
  public:
-  // `store` must outlive this object.
-  NewestRecords(const Store& store, const MemoryOptions& options);
+  // `store` must outlive this object, and have nothing staged yet.
+  NewestRecords(const StagedWrites& store, const MemoryOptions& options);
 
   // Nothing if there is no such key.
   std::optional<KeyCounters> CountersOf(std::string_view key);
@@ -43,7 +43,7 @@ class NewestRecords {
   // Keeps the change in memory that gave the key these counters.
   KeyRecord Keep(std::string_view key, const KeyCounters& counters, std::string change);
 
-  const Store& store_;
+  const StagedWrites& store_;
   KeyIndex index_;
   RecordCache cache_;
 };

@@ -48,29 +48,34 @@ void Overlay::Change(const std::string& key, KeyRecord record) {
 }
 
 void Overlay::Put(const std::string& key, const std::string& value) {
-  batch_.Put(key, value);
-  bytes_ += key.size() + value.size();
   Digest(key);
   Digest(value);
+  PutUndigested(key, value);
+}
+
+void Overlay::PutUndigested(const std::string& key, const std::string& value) {
+  bytes_ += key.size() + value.size();
+  writes_.Put(key, value);
 }
 
 void Overlay::Remove(const std::string& key) {
-  batch_.Delete(key);
   bytes_ += key.size();
   Digest(key);
+  writes_.Remove(key);
 }
 
 // ---- Ranges ----
 
 void Overlay::VisitRange(const KeyRange& range, const std::function<bool(Head)>& visit) const {
   std::map<std::string_view, std::optional<KeyCounters>> changed;
-  for (const auto& [key, seen] : keys_) {
-    if (IsPlanted(PlantedBug::kRangeMissesBatch) && seen.counters.has_value()) continue;
-    if (seen.is_changed && range.Contains(key)) changed.emplace(key, seen.counters);
-  }
+  const auto note = [&](std::string_view head_key, StagedWrites::Value head) {
+    if (IsPlanted(PlantedBug::kRangeMissesBatch) && head.has_value()) return;
+    changed.emplace(KeyOfHead(head_key), head.has_value() ? std::optional(RequireKeyCounters(*head)) : std::nullopt);
+  };
+  writes_.Visit(HeadKey(range.first), range.end.empty() ? HeadsEnd() : HeadKey(range.end), note);
   const HeadsAhead nothing{.range = range};
   const auto ahead = std::ranges::find_if(ahead_, [&](const auto& read) { return read->range == range; });
-  HeadCursor cursor(store_, ahead == ahead_.end() ? nothing : **ahead);
+  HeadCursor cursor(writes_.store(), ahead == ahead_.end() ? nothing : **ahead);
   std::optional<Head> stored = cursor.Next();
   for (const auto& [key, counters] : changed) {
     for (; stored.has_value() && stored->key <= key; stored = cursor.Next()) {
@@ -90,51 +95,32 @@ void Overlay::DeleteVisited(const Head& head, Revision revision) {
 // ---- Sessions ----
 
 void Overlay::PutAnswers(uint64_t session, uint64_t first_number, const std::string& block) {
-  const std::string key = AnswersKey(session, first_number);
-  Put(key, block);
-  answers_[key] = block;
+  Put(AnswersKey(session, first_number), block);
 }
 
 std::string Overlay::Answers(uint64_t session, uint64_t first_number) const {
-  const std::string key = AnswersKey(session, first_number);
-  const auto added = answers_.find(key);
-  if (added != answers_.end()) return added->second;
-  std::optional<std::string> stored = store_.Get(key);
+  std::optional<std::string> stored = writes_.Get(AnswersKey(session, first_number));
   CHECK(stored.has_value()) << "the store has lost the answers from " << first_number << " of session " << session;
   return *std::move(stored);
 }
 
-void Overlay::RemoveAnswers(uint64_t session, uint64_t first_number) {
-  const std::string key = AnswersKey(session, first_number);
-  Remove(key);
-  answers_.erase(key);
-}
+void Overlay::RemoveAnswers(uint64_t session, uint64_t first_number) { Remove(AnswersKey(session, first_number)); }
 
-void Overlay::PutSession(uint64_t session, const std::string& bytes) {
-  const std::string key = SessionKey(session);
-  batch_.Put(key, bytes);
-  bytes_ += key.size() + bytes.size();
-}
+void Overlay::PutSession(uint64_t session, const std::string& bytes) { PutUndigested(SessionKey(session), bytes); }
 
 void Overlay::RemoveSession(uint64_t session) { Remove(SessionKey(session)); }
 
 void Overlay::Digest(std::string_view bytes) { digest_ = Checksum(bytes, digest_); }
 
-void Overlay::PutMeta(Meta which, const std::string& bytes) {
-  batch_.Put(MetaKey(which), bytes);
-  bytes_ += bytes.size();
-}
+void Overlay::PutMeta(Meta which, const std::string& bytes) { PutUndigested(MetaKey(which), bytes); }
 
 void Overlay::Flush() {
-  store_.Write(batch_);
-  batch_.Clear();
   bytes_ = 0;
   for (auto& [key, seen] : keys_) {
     if (seen.is_changed) newest_.Set(key, seen.counters);
   }
   keys_.clear();
   ahead_.clear();
-  answers_.clear();
 }
 
 }  // namespace decree::kv

@@ -13,21 +13,20 @@
 #include <utility>
 #include <vector>
 
-#include <leveldb/write_batch.h>
-
 #include "absl/container/node_hash_map.h"
 
 #include "kv/keys/head_cursor.h"
 #include "kv/keys/key_record.h"
 #include "kv/keys/newest_records.h"
-#include "kv/store/store.h"
+#include "kv/store/staged_writes.h"
 
 namespace decree::kv {
 
 class Overlay {
  public:
-  // `digest` covers everything written before. `store` and `newest` must outlive the overlay.
-  Overlay(Store& store, NewestRecords& newest, uint64_t digest) : store_(store), newest_(newest), digest_(digest) {}
+  // `digest` covers everything written before. `writes` and `newest` must outlive the overlay.
+  Overlay(StagedWrites& writes, NewestRecords& newest, uint64_t digest)
+      : writes_(writes), newest_(newest), digest_(digest) {}
 
   // The counters of the key's current record; nothing if there is no such key. Valid until the key is changed.
   const std::optional<KeyCounters>& CountersOf(const std::string& key);
@@ -38,7 +37,7 @@ class Overlay {
 
   // ---- Ranges ----
 
-  // Visits the keys of the range in order, those of the store merged with the batch's changes, until `visit` returns
+  // Visits the keys of the range in order, those of the store merged with what is staged, until `visit` returns
   // false.
   void VisitRange(const KeyRange& range, const std::function<bool(Head)>& visit) const;
   // Deletes a key that was just visited, without looking it up again.
@@ -67,11 +66,12 @@ class Overlay {
   // Not digested, because replicas may apply different numbers of slots at a time.
   void PutMeta(Meta which, const std::string& bytes);
   size_t bytes() const { return bytes_; }
-  // Writes the batch, and begins an empty one.
+  // Ends the batch, and begins an empty one. Before that, the staged writes must not go to the store.
   void Flush();
 
  private:
   void Put(const std::string& key, const std::string& value);
+  void PutUndigested(const std::string& key, const std::string& value);
   void Remove(const std::string& key);
 
   // A key's state in the batch, as read or changed.
@@ -83,14 +83,12 @@ class Overlay {
 
   Seen& See(const std::string& key);
 
-  Store& store_;
+  StagedWrites& writes_;
   NewestRecords& newest_;
-  leveldb::WriteBatch batch_;
   size_t bytes_ = 0;
   uint64_t digest_;
   RangesAhead ahead_;
   absl::node_hash_map<std::string, Seen> keys_;
-  absl::node_hash_map<std::string, std::string> answers_;  // blocks added in this batch
 };
 
 }  // namespace decree::kv

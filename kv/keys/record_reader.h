@@ -1,7 +1,7 @@
 #pragma once
 // Finds a key's records in the store: the head names the newest change, and the change has the value.
 //
-// `Source` is a `Store` or a `Store::Snapshot`. If a head names a missing change, the process ends.
+// `Source` is `StagedWrites`, a `Store` or a `Store::Snapshot`. If a head names a missing change, the process ends.
 
 #include <optional>
 #include <string>

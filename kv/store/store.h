@@ -148,6 +148,8 @@ class Store : public std::enable_shared_from_this<Store> {
   // About how many bytes the tables take on disk: all of them, and what they have of the keys in [first, end).
   uint64_t SizeBytes() const;
   uint64_t SizeBytes(std::string_view first, std::string_view end) const;
+  // So much is written before it goes to a table.
+  size_t memory_bytes() const { return memory_bytes_; }
   // Nobody needs the store any more once it is closed.
   void Discard() { is_discarded_ = true; }
 

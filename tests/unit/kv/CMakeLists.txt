@@ -20,6 +20,7 @@ decree_test(NAME kv_test LABEL unit
     revision_times_test.cc
     room_wait_test.cc
     sessions_test.cc
+    staged_writes_test.cc
     state_machine_test.cc
     store_env_test.cc
     store_test.cc

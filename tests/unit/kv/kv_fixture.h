@@ -123,7 +123,11 @@ class OpenStore {
 
   StateMachine& machine() { return *machine_; }
   StoreHome& home() { return *home_; }
-  Store& store() { return *home_->store(); }
+  // With all that is applied.
+  Store& store() {
+    machine_->TakeSnapshot();
+    return *home_->store();
+  }
 
   void RunScheduled() { env_.RunScheduled(); }
   // The process has ended in an operation on its disk.

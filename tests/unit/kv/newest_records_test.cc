@@ -30,11 +30,13 @@ class NewestRecordsTest : public BareStoreTest {
     batch.Delete(HeadKey(key));
     store_->Write(batch);
   }
+
+  StagedWrites writes_{*store_};
 };
 
 TEST_F(NewestRecordsTest, KnowsWhatTheStoreHeldAtItsStart) {
   Write("k", 2, "a");
-  NewestRecords newest(*store_, MemoryOptions());
+  NewestRecords newest(writes_, MemoryOptions());
   EXPECT_EQ(newest.CountersOf("k")->modified.main, 2u);
   EXPECT_EQ(newest.RecordOf("k")->value, "a");
   EXPECT_EQ(newest.RecordOf("absent"), std::nullopt);
@@ -42,7 +44,7 @@ TEST_F(NewestRecordsTest, KnowsWhatTheStoreHeldAtItsStart) {
 
 TEST_F(NewestRecordsTest, WithRoomForAllKeysTheStoreIsNotAskedForThem) {
   Write("k", 2, "a");
-  NewestRecords newest(*store_, MemoryOptions());
+  NewestRecords newest(writes_, MemoryOptions());
   RemoveHead("k");
   Write("unknown", 3, "b");
   EXPECT_EQ(newest.CountersOf("k")->modified.main, 2u);
@@ -50,7 +52,7 @@ TEST_F(NewestRecordsTest, WithRoomForAllKeysTheStoreIsNotAskedForThem) {
 }
 
 TEST_F(NewestRecordsTest, WithoutRoomItLooksIntoTheStore) {
-  NewestRecords newest(*store_, {.key_index_bytes = 0, .record_cache_bytes = 0});
+  NewestRecords newest(writes_, {.key_index_bytes = 0, .record_cache_bytes = 0});
   EXPECT_EQ(newest.RecordOf("k"), std::nullopt);
   newest.Set("k", Write("k", 2, "a"));
   for (uint64_t key = 0; key < 2000; ++key) {
@@ -62,7 +64,7 @@ TEST_F(NewestRecordsTest, WithoutRoomItLooksIntoTheStore) {
 }
 
 TEST_F(NewestRecordsTest, AReadValueIsKeptUntilTheKeyHasAnother) {
-  NewestRecords newest(*store_, MemoryOptions());
+  NewestRecords newest(writes_, MemoryOptions());
   newest.Set("k", Write("k", 2, "a"));
   EXPECT_EQ(newest.RecordOf("k")->value, "a");
   leveldb::WriteBatch batch;
@@ -76,7 +78,7 @@ TEST_F(NewestRecordsTest, AReadValueIsKeptUntilTheKeyHasAnother) {
 }
 
 TEST_F(NewestRecordsTest, WhatItKnowsAndTheStoreLacksEndsTheProcess) {
-  NewestRecords newest(*store_, MemoryOptions());
+  NewestRecords newest(writes_, MemoryOptions());
   newest.Set("k", Write("k", 2, "a"));
   KeyCounters wrong = *newest.CountersOf("k");
   ++wrong.version;

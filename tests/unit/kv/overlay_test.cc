@@ -24,15 +24,16 @@ class OverlayTest : public BareStoreTest {
     return {.counters = {.modified = {.main = revision}}, .deleted = true};
   }
   std::optional<std::string> Signpost(const std::string& key, uint64_t revision) {
-    return store_->Get(SignpostKey(key, {.main = revision}));
+    return writes_.Get(SignpostKey(key, {.main = revision}));
   }
 
   static constexpr uint64_t kDigest = 17;
-  NewestRecords newest_{*store_, MemoryOptions()};
-  Overlay overlay_{*store_, newest_, kDigest};
+  StagedWrites writes_{*store_};
+  NewestRecords newest_{writes_, MemoryOptions()};
+  Overlay overlay_{writes_, newest_, kDigest};
 };
 
-TEST_F(OverlayTest, ACommandSeesWhatThoseBeforeItHaveDoneAndTheStoreSeesItWhenFlushed) {
+TEST_F(OverlayTest, ACommandSeesWhatThoseBeforeItHaveDoneAndOthersSeeItWhenFlushed) {
   EXPECT_EQ(overlay_.CountersOf("k"), std::nullopt);
   overlay_.Change("k", Record(2, 1, "a"));
   EXPECT_EQ(overlay_.RecordOf("k")->value, "a");
@@ -50,10 +51,10 @@ TEST_F(OverlayTest, ADeletedKeyIsGoneAtOnceAndItsChangesStay) {
   EXPECT_EQ(overlay_.CountersOf("k"), std::nullopt);
   EXPECT_EQ(overlay_.RecordOf("k"), std::nullopt);
   overlay_.Flush();
-  EXPECT_EQ(store_->Get(HeadKey("k")), std::nullopt);
+  EXPECT_EQ(writes_.Get(HeadKey("k")), std::nullopt);
   EXPECT_EQ(newest_.CountersOf("k"), std::nullopt);
-  EXPECT_EQ(ReadChange(*store_, "k", {.main = 2}).value, "a");
-  EXPECT_TRUE(ReadChange(*store_, "k", {.main = 3}).deleted);
+  EXPECT_EQ(ReadChange(writes_, "k", {.main = 2}).value, "a");
+  EXPECT_TRUE(ReadChange(writes_, "k", {.main = 3}).deleted);
 }
 
 TEST_F(OverlayTest, EachChangeNamesTheOneBeforeAndEveryEighthAndEachDeletionHasASignpost) {
@@ -63,13 +64,29 @@ TEST_F(OverlayTest, EachChangeNamesTheOneBeforeAndEveryEighthAndEachDeletionHasA
   }
   overlay_.Change("k", Deletion(10));
   overlay_.Flush();
-  EXPECT_EQ(ReadChange(*store_, "k", {.main = 2}).previous.main, 0u);
+  EXPECT_EQ(ReadChange(writes_, "k", {.main = 2}).previous.main, 0u);
   for (uint64_t revision = 3; revision <= 10; ++revision) {
-    EXPECT_EQ(ReadChange(*store_, "k", {.main = revision}).previous.main, revision - 1) << revision;
+    EXPECT_EQ(ReadChange(writes_, "k", {.main = revision}).previous.main, revision - 1) << revision;
   }
   for (uint64_t revision = 2; revision <= 8; ++revision) EXPECT_EQ(Signpost("k", revision), std::nullopt) << revision;
   EXPECT_EQ(Signpost("k", 9), "");
   EXPECT_EQ(Signpost("k", 10), "");
+}
+
+TEST_F(OverlayTest, ARangeHasTheKeysOfTheStoreOfEarlierBatchesAndOfThisOne) {
+  overlay_.Change("a", Record(2, 1, "stored"));
+  overlay_.Change("b", Record(3, 1, "stored"));
+  overlay_.Flush();
+  writes_.Seal(1);
+  writes_.WriteOut();
+  overlay_.Change("b", Deletion(4));
+  overlay_.Change("c", Record(5, 1, "staged"));
+  overlay_.Flush();
+  overlay_.Change("d", Record(6, 1, "new"));
+  overlay_.Change("e", Record(7, 1, "beyond"));
+  std::string keys;
+  overlay_.VisitRange({.first = "a", .end = "e"}, [&](const Head& head) { return !(keys += head.key).empty(); });
+  EXPECT_EQ(keys, "acd");
 }
 
 TEST_F(OverlayTest, AChangeThatIsNotTheNewestEndsTheProcess) {
@@ -79,7 +96,7 @@ TEST_F(OverlayTest, AChangeThatIsNotTheNewestEndsTheProcess) {
 
 TEST_F(OverlayTest, TheDigestCoversWhatIsWrittenInItsOrderAndNotHowItIsBatched) {
   const auto digest_of = [&](bool flushes, const std::string& first, const std::string& second) {
-    Overlay overlay(*store_, newest_, kDigest);
+    Overlay overlay(writes_, newest_, kDigest);
     overlay.PutAnswers(4, 1, first);
     if (flushes) overlay.Flush();
     overlay.PutAnswers(4, 2, second);
@@ -98,12 +115,12 @@ TEST_F(OverlayTest, WhatDiffersBetweenReplicasIsNotInTheDigest) {
   EXPECT_EQ(overlay_.digest(), kDigest);
   EXPECT_GT(overlay_.bytes(), 0u);
   overlay_.Flush();
-  EXPECT_EQ(store_->Get(SessionKey(4)), "used now");
-  EXPECT_EQ(store_->Get(MetaKey(Meta::kState)), "applied");
+  EXPECT_EQ(writes_.Get(SessionKey(4)), "used now");
+  EXPECT_EQ(writes_.Get(MetaKey(Meta::kState)), "applied");
   overlay_.RemoveSession(4);
   EXPECT_NE(overlay_.digest(), kDigest) << "that a session ends is decided by the log";
   overlay_.Flush();
-  EXPECT_EQ(store_->Get(SessionKey(4)), std::nullopt);
+  EXPECT_EQ(writes_.Get(SessionKey(4)), std::nullopt);
 }
 
 TEST_F(OverlayTest, AnswersThatCameAndWentInOneBatchAreGone) {
