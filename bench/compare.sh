@@ -12,6 +12,7 @@ top=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 bin=${DECREE_BIN:-$top/build/bin}
 out=$PWD/comparison
 rounds=3 seconds=10 warm_up=2 kills=7 keys=100000 long=
+source "$top/bench/loads.sh"
 
 fail() { echo "compare.sh: $*" >&2; exit 1; }
 while [ $# -gt 0 ]; do
@@ -72,6 +73,7 @@ bench() {  # SYSTEM OPTIONS...
 }
 measure() {  # SYSTEM NAME OPTIONS...
   local system=$1 name=$2; shift 2
+  [[ $system == decree || $name != unary-* ]] || return 0  # etcd has no other calls
   echo "  round $round: $system, $name"
   bench "$system" --json "$@" >"$out/$system.$name.$round.json" ||
     fail "$system failed under $name; see $out/$system.$name.$round.json"
@@ -89,20 +91,10 @@ echo_ceiling() {
   echo_pid=
 }
 
-loads() {  # SYSTEM: on a fresh cluster, reads before writes
+loads() {  # SYSTEM: on a fresh cluster
   cluster "$1" up >/dev/null
   bench "$1" --preload-only
-  measure "$1" get-64 --load get --in-flight 64
-  [ "$1" != decree ] || measure decree unary-get-64 --load get --in-flight 64 --unary
-  measure "$1" stale-get-64 --load stale-get --in-flight 64
-  measure "$1" mixed-64 --load mixed --in-flight 64
-  measure "$1" put-1 --load put --in-flight 1
-  measure "$1" put-64 --load put --in-flight 64
-  measure "$1" put-256 --load put --in-flight 256
-  [ "$1" != decree ] || {
-    measure decree unary-put-64 --load put --in-flight 64 --unary
-    measure decree unary-put-256 --load put --in-flight 256 --unary
-  }
+  each_load measure "$1"
   cluster "$1" wipe
 }
 

@@ -89,4 +89,6 @@ expect 2 bench_here --key-size 5 && says "16"
 expect 2 bench_here --target redis && says "decree, etcd or echo"
 expect 2 bench --endpoints nowhere && says '"nowhere" has no port'
 expect 1 bench --endpoints "127.0.0.1:$((port + 60))" && says "no connection to 127.0.0.1:$((port + 60))"
+expect 2 "$top/bench/regression.sh" && says "old is missing"
+expect 2 "$top/bench/regression.sh" --old "$work" && says "does not have decreed"
 echo "all as expected"
