@@ -1,7 +1,9 @@
 #include "kv/store/staged_writes.h"
 
+#include <functional>
 #include <map>
 #include <string>
+#include <vector>
 
 #include <gmock/gmock.h>
 
@@ -82,6 +84,19 @@ TEST_F(StagedWritesTest, VisitsARange) {
   std::map<std::string, StagedWrites::Value> seen;
   writes_.Visit("b", "d", [&](std::string_view key, StagedWrites::Value value) { seen.emplace(key, value); });
   EXPECT_THAT(seen, testing::ElementsAre(testing::Pair("b", "1"), testing::Pair("c", std::nullopt)));
+}
+
+// Else the key would be neither among those read ahead nor staged any more, on this replica alone.
+TEST(StagedRangeTest, AReaderThatComesBetweenReadingAheadAndApplyingHidesNoKey) {
+  paxos::SimulatedFileSystem files(1);
+  OpenStore kv(files);
+  kv.ApplyOne(PutCommand("a", "1"));
+  const std::string command = CommandOf("delete_range {prefix: 'a'}");
+  std::vector<std::function<void()>> reads;
+  ASSERT_TRUE(kv.machine().ReadAhead({.slot = kv.machine().applied().Next(), .commands = {command}}, reads));
+  for (const auto& read : reads) read();
+  static_cast<void>(kv.machine().view());
+  EXPECT_EQ(kv.ApplyOne(command).range().keys(), 1u);
 }
 
 }  // namespace
