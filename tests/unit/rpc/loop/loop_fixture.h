@@ -1,6 +1,8 @@
 #pragma once
 // A loop whose time is the test's.
 
+#include <atomic>
+
 #include "paxos/base/posix_clock.h"
 #include "rpc/loop/event_loop.h"
 
@@ -25,15 +27,15 @@ class ManualClock final : public Clock {
   Time now_{Seconds(1000)};
 };
 
-// The time, and what the test has let pass beyond it.
+// The time, and what the test has let pass beyond it. Any thread may read it, as a listener's does; one lets time pass.
 class ShiftedClock final : public Clock {
  public:
-  Time Now() const override { return clock_.Now() + shift_; }
-  void Pass(Duration time) { shift_ += time; }
+  Time Now() const override { return clock_.Now() + shift_.load(); }
+  void Pass(Duration time) { shift_ = shift_.load() + time; }
 
  private:
   const PosixClock clock_;
-  Duration shift_{0};
+  std::atomic<Duration> shift_{Duration(0)};
 };
 
 class ManualLoop {
