@@ -1,11 +1,13 @@
 #!/usr/bin/env bash
-# Fuzzes everything that reads bytes of others, with clang's libFuzzer: fuzz.sh [SECONDS [TARGET...]]
+# Fuzzes everything that reads bytes of others, with clang's libFuzzer: fuzz.sh [--build-only] [SECONDS [TARGET...]]
 # Each target of tests/fuzz/README.md runs for so many seconds, 60 unless it is said, two at a time. What it finds, and every
 # input that is new to it, stays in build-fuzz/tests/fuzz/TARGET.
 # BUILD_DIR names another build directory than ./build; the one of the fuzzers stands beside it.
 set -euo pipefail
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 build=${BUILD_DIR:-$top/build}-fuzz
+build_only=false
+if [ "${1:-}" = --build-only ]; then build_only=true; shift; fi
 seconds=${1:-60}
 [[ $seconds =~ ^[1-9][0-9]{0,5}$ ]] || { echo "fuzz.sh: $seconds is no number of seconds" >&2; exit 2; }
 targets=("${@:2}")
@@ -15,5 +17,6 @@ targets=("${@:2}")
 cmake -S "$top" -B "$build" -DCMAKE_C_COMPILER=clang -DCMAKE_CXX_COMPILER=clang++ -DDECREE_FUZZ=ON \
   -DDECREE_FUZZ_SECONDS="$seconds" >/dev/null
 cmake --build "$build" -j2 --target "${targets[@]/%/_fuzz}"
+if $build_only; then exit 0; fi
 names=$(IFS='|'; echo "${targets[*]}")
 ctest --test-dir "$build" --output-on-failure -j2 -L fuzz -R "^fuzz/($names)\$"
