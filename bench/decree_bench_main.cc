@@ -76,7 +76,8 @@ void AddOptions(CLI::App& app, rpc::LayeredOptions& shared, Arguments& arguments
   CLI::Option* const load =
       app.add_option("--load", arguments.load,
                      "put, get, stale-get, swap, modify (a read and a swap), insert (new keys), add (to counters), "
-                     "range (100 keys), mixed, or YCSB's ycsb-a, -b, -c, -d, -f")
+                     "range (100 keys), txn (a compare and two puts), count (all keys), mixed, or YCSB's ycsb-a, -b, "
+                     "-c, -d, -f")
           ->capture_default_str();
   app.add_option("--mix", arguments.mix, "Shares of kinds in place of a load, such as put=50,get=50")->excludes(load);
   app.add_option_function<std::string>(
@@ -131,8 +132,8 @@ Status Complete(Arguments& arguments) {
     return absl::InvalidArgumentError("etcd has no counters; the nearest load is modify");
   }
   double led = 0;
-  for (const Kind kind :
-       {Kind::kPut, Kind::kGet, Kind::kSwap, Kind::kModify, Kind::kInsert, Kind::kAdd, Kind::kRange}) {
+  for (const Kind kind : {Kind::kPut, Kind::kGet, Kind::kSwap, Kind::kModify, Kind::kInsert, Kind::kAdd, Kind::kRange,
+                          Kind::kTxn, Kind::kCount}) {
     led += workload.shares[static_cast<size_t>(kind)];
   }
   arguments.target_options.needs_leader = led > 0 || arguments.preload || arguments.preload_only;

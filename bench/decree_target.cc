@@ -33,7 +33,11 @@ void FillReply(const v1::CompareAndSwapResponse& response, Reply& reply) {
   reply.revision = reply.swapped ? response.header().revision() : response.current().mod_revision();
 }
 void FillReply(const v1::CounterResponse& response, Reply& reply) { reply.revision = response.header().revision(); }
-void FillReply(const v1::RangeResponse& response, Reply& reply) { reply.found = response.kvs_size() > 0; }
+void FillReply(const v1::RangeResponse& response, Reply& reply) { reply.found = response.count() > 0; }
+void FillReply(const v1::TxnResponse& response, Reply& reply) {
+  reply.swapped = response.succeeded();
+  reply.revision = response.header().revision();
+}
 void FillReply(const v1::PipelinedResponse& response, Reply& reply) {
   switch (response.response_case()) {
     case v1::PipelinedResponse::kPut:
@@ -46,6 +50,8 @@ void FillReply(const v1::PipelinedResponse& response, Reply& reply) {
       return FillReply(response.add(), reply);
     case v1::PipelinedResponse::kRange:
       return FillReply(response.range(), reply);
+    case v1::PipelinedResponse::kTxn:
+      return FillReply(response.txn(), reply);
     default:
       reply.status = absl::InternalError("the answer to a request of another kind");
   }
@@ -118,11 +124,28 @@ class DecreeTarget final : public StoreTarget {
     Send(request.kind, std::move(wire), waiter);
   }
 
+  void StartTxn(const Request& request, Waiter& waiter) override {
+    v1::PipelinedRequest wire;
+    v1::TxnRequest& txn = *wire.mutable_txn();
+    txn.mutable_header()->set_no_forwarding(true);
+    v1::Compare& compare = *txn.add_compares();
+    compare.set_key(request.key);
+    compare.set_relation(v1::Compare::RELATION_LESS);
+    compare.set_mod_revision(INT64_MAX);
+    for (const std::string* key : {&request.key, &request.end}) {
+      v1::PutRequest& put = *txn.add_then()->mutable_put();
+      put.set_key(*key);
+      put.set_value(request.value.data(), request.value.size());
+    }
+    Send(request.kind, std::move(wire), waiter);
+  }
+
   void StartRange(const Request& request, Waiter& waiter) override {
     v1::PipelinedRequest wire;
     v1::RangeRequest& range = *wire.mutable_range();
     range.set_first(request.key);
     range.set_end(request.end);
+    range.set_count_only(request.kind == Kind::kCount);
     range.set_no_forwarding(true);
     Send(request.kind, std::move(wire), waiter);
   }
@@ -139,6 +162,8 @@ class DecreeTarget final : public StoreTarget {
         return Ask<v1::CounterResponse>(kv_, kind, &Stub::PrepareAsyncAdd, wire.add(), waiter, fill);
       case v1::PipelinedRequest::kRange:
         return Ask<v1::RangeResponse>(kv_, kind, &Stub::PrepareAsyncRange, wire.range(), waiter, fill);
+      case v1::PipelinedRequest::kTxn:
+        return Ask<v1::TxnResponse>(kv_, kind, &Stub::PrepareAsyncTxn, wire.txn(), waiter, fill);
       default:
         return Ask<v1::CompareAndSwapResponse>(kv_, kind, &Stub::PrepareAsyncCompareAndSwap, wire.compare_and_swap(),
                                                waiter, fill);

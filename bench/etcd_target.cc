@@ -14,8 +14,8 @@ using EtcdStub = etcdserverpb::KV::Stub;
 uint64_t RevisionOf(const etcdserverpb::ResponseHeader& header) { return static_cast<uint64_t>(header.revision()); }
 
 void NoteFound(const etcdserverpb::RangeResponse& range, Reply& reply) {
-  reply.found = range.kvs_size() > 0;
-  if (reply.found) reply.revision = static_cast<uint64_t>(range.kvs(0).mod_revision());
+  reply.found = range.count() > 0;
+  if (range.kvs_size() > 0) reply.revision = static_cast<uint64_t>(range.kvs(0).mod_revision());
 }
 
 class EtcdTarget final : public StoreTarget {
@@ -45,6 +45,7 @@ class EtcdTarget final : public StoreTarget {
     etcdserverpb::RangeRequest range;
     range.set_key(request.key);
     range.set_range_end(request.end);
+    range.set_count_only(request.kind == Kind::kCount);
     Ask<etcdserverpb::RangeResponse>(kv_, request.kind, &EtcdStub::PrepareAsyncRange, range, waiter, NoteFound);
   }
 
@@ -62,7 +63,26 @@ class EtcdTarget final : public StoreTarget {
     put.set_key(request.key);
     put.set_value(request.value.data(), request.value.size());
     txn.add_failure()->mutable_request_range()->set_key(request.key);
-    Ask<etcdserverpb::TxnResponse>(kv_, request.kind, &EtcdStub::PrepareAsyncTxn, txn, waiter,
+    Send(request.kind, txn, waiter);
+  }
+
+  void StartTxn(const Request& request, Waiter& waiter) override {
+    etcdserverpb::TxnRequest txn;
+    etcdserverpb::Compare& compare = *txn.add_compare();
+    compare.set_result(etcdserverpb::Compare::LESS);
+    compare.set_target(etcdserverpb::Compare::MOD);
+    compare.set_key(request.key);
+    compare.set_mod_revision(INT64_MAX);
+    for (const std::string* key : {&request.key, &request.end}) {
+      etcdserverpb::PutRequest& put = *txn.add_success()->mutable_request_put();
+      put.set_key(*key);
+      put.set_value(request.value.data(), request.value.size());
+    }
+    Send(request.kind, txn, waiter);
+  }
+
+  void Send(Kind kind, const etcdserverpb::TxnRequest& txn, Waiter& waiter) {
+    Ask<etcdserverpb::TxnResponse>(kv_, kind, &EtcdStub::PrepareAsyncTxn, txn, waiter,
                                    [](const etcdserverpb::TxnResponse& response, Reply& reply) {
                                      reply.swapped = response.succeeded();
                                      if (reply.swapped) {

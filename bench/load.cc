@@ -84,13 +84,20 @@ class Load::Slot final : public Waiter {
 
   void Send(Kind kind, uint64_t expected_revision) {
     sent_ = kind;
-    const bool has_value = kind == Kind::kPut || kind == Kind::kSwap;
+    const bool has_value = kind == Kind::kPut || kind == Kind::kSwap || kind == Kind::kTxn;
     load_.target_.Start({.kind = kind,
-                         .key = load_.workload_.KeyAt(request_.key),
-                         .end = kind == Kind::kRange ? load_.workload_.KeyAt(request_.key + kRangeKeys) : std::string(),
+                         .key = load_.workload_.KeyAt(kind == Kind::kCount ? 0 : request_.key),
+                         .end = EndOf(kind),
                          .value = has_value ? load_.workload_.NextValue() : std::string_view(),
                          .expected_revision = expected_revision},
                         *this);
+  }
+
+  std::string EndOf(Kind kind) const {
+    const Workload& workload = load_.workload_;
+    if (kind == Kind::kRange) return workload.KeyAt(request_.key + kRangeKeys);
+    if (kind == Kind::kTxn) return workload.KeyAt(request_.key + 1);
+    return kind == Kind::kCount ? workload.KeyAt(workload.keys()) : std::string();
   }
 
   Load& load_;
@@ -210,7 +217,7 @@ Time Load::NextEvent() const {
 
 void Load::OnDone(Slot& slot, const Reply& reply, Time now) {
   const auto [kind, key] = slot.request();
-  const bool tells_of_key = kind != Kind::kAdd && kind != Kind::kRange;
+  const bool tells_of_key = kind != Kind::kAdd && kind != Kind::kRange && kind != Kind::kCount;
   if (workload_.Has(Kind::kSwap) && tells_of_key && reply.status.ok()) RevisionOf(key) = reply.revision;
   if (phase_ == Phase::kPreload) {
     if (reply.status.ok()) {
@@ -240,9 +247,9 @@ void Load::Note(Kind kind, Duration latency, const Reply& reply, Time now) {
   if (is_measuring_) {
     result_.longest_gap = std::max(result_.longest_gap, now - last_success_);
     result_.latency[static_cast<size_t>(kind)].Add(latency);
-    const bool is_read = kind == Kind::kGet || kind == Kind::kStaleGet || kind == Kind::kRange;
+    const bool is_read = kind == Kind::kGet || kind == Kind::kStaleGet || kind == Kind::kRange || kind == Kind::kCount;
     if (is_read && !reply.found) ++result_.not_found;
-    if ((kind == Kind::kSwap || kind == Kind::kModify) && !reply.swapped) ++result_.swaps_lost;
+    if ((kind == Kind::kSwap || kind == Kind::kModify || kind == Kind::kTxn) && !reply.swapped) ++result_.swaps_lost;
   }
   last_success_ = now;
 }

@@ -53,8 +53,8 @@ double Report::throughput() const {
 
 uint64_t Report::payload_bytes() const {
   uint64_t writes = 0;
-  for (const Kind kind : {Kind::kPut, Kind::kSwap, Kind::kModify, Kind::kInsert}) {
-    writes += result.latency[static_cast<size_t>(kind)].count();
+  for (const Kind kind : {Kind::kPut, Kind::kSwap, Kind::kModify, Kind::kInsert, Kind::kTxn}) {
+    writes += result.latency[static_cast<size_t>(kind)].count() * (kind == Kind::kTxn ? 2 : 1);
   }
   return (writes - result.swaps_lost) * (workload.key_bytes + workload.value_bytes);
 }

@@ -39,7 +39,10 @@ void StoreTarget::Start(const Request& request, Waiter& waiter) {
       return StartSwap(request, waiter);
     case Kind::kAdd:
       return StartAdd(request, waiter);
+    case Kind::kTxn:
+      return StartTxn(request, waiter);
     case Kind::kRange:
+    case Kind::kCount:
       return StartRange(request, waiter);
     default:
       return StartPut(request, waiter);

@@ -21,6 +21,8 @@ class StoreTarget : public GrpcTarget {
   virtual void StartGet(const Request& request, Waiter& waiter) = 0;
   virtual void StartSwap(const Request& request, Waiter& waiter) = 0;
   virtual void StartAdd(const Request& request, Waiter& waiter) = 0;
+  virtual void StartTxn(const Request& request, Waiter& waiter) = 0;
+  // Also for counts.
   virtual void StartRange(const Request& request, Waiter& waiter) = 0;
   // Asks an endpoint, for so long, whether it leads.
   virtual StatusOr<bool> Leads(size_t endpoint, Duration timeout) = 0;

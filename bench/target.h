@@ -18,7 +18,7 @@ namespace decree::bench {
 struct Request {
   Kind kind = Kind::kGet;  // neither kModify nor kInsert
   std::string key;
-  std::string end{};       // of a range
+  std::string end{};       // of a range or a count; the second key of a transaction
   std::string_view value;  // must stay only until `Start` returns
   // What a swap expects: the revision of the key's last change; 0 if there is no such key.
   uint64_t expected_revision = 0;
@@ -28,8 +28,8 @@ struct Reply {
   Status status;
   // The error means only that another node leads, which the target asks from now on; nothing was carried out.
   bool is_redirected = false;
-  bool found = false;    // of a get or a range
-  bool swapped = false;  // of a swap
+  bool found = false;    // of a get, a range or a count
+  bool swapped = false;  // of a swap or a transaction
   // The revision of the key's last change, as this request saw it or made it.
   uint64_t revision = 0;
 };

@@ -8,8 +8,8 @@
 namespace decree::bench {
 namespace {
 
-constexpr std::array<std::string_view, kKinds> kKindNames = {"put",    "get",    "stale-get", "swap",
-                                                             "modify", "insert", "add",       "range"};
+constexpr std::array<std::string_view, kKinds> kKindNames = {"put",    "get", "stale-get", "swap", "modify",
+                                                             "insert", "add", "range",     "txn",  "count"};
 constexpr double kZipfExponent = 0.99;  // YCSB's
 constexpr size_t kKeyBytesMin = 16, kKeyBytesMax = 4096;
 constexpr size_t kValueBytesMax = 1 << 20;

@@ -22,8 +22,10 @@ enum class Kind {
   kInsert,  // a put of a key that is new
   kAdd,     // adds 1 to a counter; counters have keys of their own
   kRange,   // a linearizable read of `kRangeKeys` keys in a row
+  kTxn,     // compares a key's revision, which always holds, and puts that key and the next
+  kCount,   // a linearizable count of the keys
 };
-inline constexpr size_t kKinds = 8;
+inline constexpr size_t kKinds = 10;
 inline constexpr uint32_t kRangeKeys = 100;
 
 std::string_view KindName(Kind kind);
@@ -38,7 +40,8 @@ struct WorkloadOptions {
   size_t key_bytes = 24;
   size_t value_bytes = 256;
 
-  // put, get, stale-get, swap, modify, insert, add, range, mixed, or ycsb-a, b, c, d, f. kInvalidArgument: lists them.
+  // put, get, stale-get, swap, modify, insert, add, range, txn, count, mixed, or ycsb-a, b, c, d, f.
+  // kInvalidArgument: lists them.
   Status SetLoad(std::string_view name);
   // "put=50,get=50". kInvalidArgument: what is wrong, and what is allowed.
   Status SetMix(std::string_view mix);

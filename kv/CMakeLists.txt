@@ -8,20 +8,26 @@ add_library(decree_kv STATIC
   backup/restored_state.cc
   command.cc
   history/compaction.cc
+  history/key_history.cc
   history/range_scan.cc
   history/removed_parts.cc
   history/revision_times.cc
-  keys/head_cursor.cc
   keys/key_codec.cc
   keys/key_index.cc
   keys/key_record.cc
   keys/newest_records.cc
   keys/overlay.cc
   keys/record_cache.cc
+  keys/stored_heads.cc
+  operations/comparison.cc
+  operations/draft.cc
   operations/key_operations.cc
+  operations/listing.cc
   operations/needs.cc
+  operations/transaction.cc
   range_query.cc
   received_state.cc
+  result.cc
   sessions/answer_block.cc
   sessions/session_owners.cc
   sessions/sessions.cc
@@ -39,6 +45,8 @@ add_library(decree_kv STATIC
   store/table_check.cc
   store/torn_manifest.cc
   store/write_pace.cc
+  transaction_check.cc
+  transaction_query.cc
   view.cc
 )
 add_library(decree::kv ALIAS decree_kv)

@@ -2,6 +2,8 @@
 
 #include "kv/key_range.h"
 #include "kv/sessions/sessions.h"
+#include "kv/transaction_check.h"
+#include "kv/transaction_shape.h"
 #include "paxos/base/checksum.h"
 
 namespace decree::kv {
@@ -12,11 +14,6 @@ constexpr uint64_t kHashSeed = 0x72657175657374;  // "request"
 bool IsWellFormed(const v1::OpenSessionOperation& open) {
   const size_t owner_bytes = open.owner().size();
   return owner_bytes > 0 && owner_bytes <= kOwnerBytesMax && FromWire(open.limits()).has_value();
-}
-
-Status CheckAtMost(const char* name, size_t asked, size_t most) {
-  if (asked <= most) return OkStatus();
-  return absl::InvalidArgumentError(StrCat(name, " is ", asked, "; the limit is ", most));
 }
 
 Status CheckOperation(const v1::CompareAndSwapOperation& swap) {
@@ -63,6 +60,24 @@ Status CheckOperation(const v1::AppendOperation& append) {
   return CheckAtMost("length_max", append.length_max(), kValueBytesMax);
 }
 
+Status CheckOperation(const v1::RangeOperation& range) {
+  if (v1::RangeOperation::Sort_IsValid(range.sort())) return CheckRangeOf(range);
+  return absl::InvalidArgumentError("a range in a transaction is sorted by key, version or a revision");
+}
+
+Status CheckInTransaction(const v1::Command& operation) {
+  if (operation.has_get()) return CheckKey(operation.get().key());
+  if (operation.has_range()) return CheckOperation(operation.range());
+  if (DoesSomethingToKeys(operation)) return CheckCommand(operation);
+  return absl::InvalidArgumentError("the operation is of no kind that is known here");
+}
+
+Status CheckOperation(const v1::TransactionOperation& txn) {
+  RETURN_IF_ERROR(CheckAtMost("keys_max", txn.keys_max(), kBudgetKeys));
+  RETURN_IF_ERROR(CheckAtMost("bytes_max", txn.bytes_max(), kBudgetBytes));
+  return CheckTransaction(txn, CheckInTransaction);
+}
+
 Status CheckGuard(const v1::CommandGuard& guard) {
   const Status key = CheckKey(guard.key());
   return key.ok() ? key : absl::InvalidArgumentError(StrCat("guard: ", key.message()));
@@ -94,11 +109,15 @@ Status CheckCommand(const v1::Command& command) {
       return CheckOperation(command.counter());
     case v1::Command::kAppend:
       return CheckOperation(command.append());
+    case v1::Command::kTxn:
+      return CheckOperation(command.txn());
     case v1::Command::kOpenSession:
     case v1::Command::kCloseSession:
     case v1::Command::kSettle:
     case v1::Command::kCompact:
       return OkStatus();
+    case v1::Command::kGet:
+    case v1::Command::kRange:
     case v1::Command::OPERATION_NOT_SET:
       break;
   }
@@ -108,6 +127,8 @@ Status CheckCommand(const v1::Command& command) {
 bool IsWellFormed(const v1::Command& command) {
   const bool in_session = command.session() != 0;
   switch (command.operation_case()) {
+    case v1::Command::kGet:
+    case v1::Command::kRange:
     case v1::Command::OPERATION_NOT_SET:
       return false;
     case v1::Command::kOpenSession:
@@ -124,8 +145,10 @@ bool IsWellFormed(const v1::Command& command) {
 }
 
 bool MayAddToKeys(const v1::Command& command) {
-  return DoesSomethingToKeys(command) && !command.has_delete_() && !command.has_compare_and_delete() &&
-         !command.has_delete_range();
+  const auto adds = [](const v1::Command& write) {
+    return write.has_put() || write.has_compare_and_swap() || write.has_counter() || write.has_append();
+  };
+  return command.has_txn() ? HasOperation(command.txn(), adds) : adds(command);
 }
 
 bool DoesSomethingToKeys(const v1::Command& command) {

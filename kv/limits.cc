@@ -13,4 +13,9 @@ Status CheckValue(std::string_view value) {
   return absl::InvalidArgumentError(StrCat("the value has ", value.size(), " bytes; the limit is ", kValueBytesMax));
 }
 
+Status CheckAtMost(const char* name, size_t asked, size_t most) {
+  if (asked <= most) return OkStatus();
+  return absl::InvalidArgumentError(StrCat(name, " is ", asked, "; the limit is ", most));
+}
+
 }  // namespace decree::kv

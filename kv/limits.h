@@ -18,11 +18,18 @@ inline constexpr size_t kValueBytesMax = 1 << 20;
 inline constexpr size_t kBudgetKeys = 10'000;
 inline constexpr size_t kBudgetBytes = 1 << 20;
 
+// Of a transaction with all that is nested in it: its compares, the operations in each of its two lists, its levels.
+inline constexpr size_t kComparesMax = 128;
+inline constexpr size_t kOperationsMax = 128;
+inline constexpr size_t kDepthMax = 4;
+inline constexpr size_t kTransactionBytesMax = 2 << 20;
+
 // A limit that a request may lower; 0 leaves it at `most`.
 constexpr size_t LimitOf(size_t asked, size_t most) { return asked == 0 || asked > most ? most : asked; }
 
 // Errors are kInvalidArgument, with the limit and the size.
 Status CheckKey(std::string_view key);
 Status CheckValue(std::string_view value);
+Status CheckAtMost(const char* name, size_t asked, size_t most);
 
 }  // namespace decree::kv

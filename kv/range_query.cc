@@ -6,6 +6,9 @@
 #include <utility>
 #include <vector>
 
+#include "kv/history/key_history.h"
+#include "kv/keys/key_filter.h"
+
 namespace decree::kv {
 namespace {
 
@@ -15,23 +18,6 @@ using v1::RangeRequest;
 constexpr size_t kKeyOverheadBytes = 32;
 // How many scans may look for the keys that are to be sorted.
 constexpr int kSortScansMax = 5;
-
-bool IsBetween(uint64_t revision, uint64_t min, uint64_t max) {
-  return revision >= min && (max == 0 || revision <= max);
-}
-
-bool IsBefore(RangeRequest::Sort sort, const KeyRecord& left, const KeyRecord& right) {
-  switch (sort) {
-    case RangeRequest::SORT_VERSION:
-      return left.counters.version < right.counters.version;
-    case RangeRequest::SORT_CREATE_REVISION:
-      return left.counters.create_revision < right.counters.create_revision;
-    case RangeRequest::SORT_MOD_REVISION:
-      return left.counters.modified.main < right.counters.modified.main;
-    default:
-      return left.value < right.value;
-  }
-}
 
 class RangeQuery {
  public:
@@ -52,9 +38,8 @@ class RangeQuery {
 
   Status ReadSorted() {
     ASSIGN_OR_RETURN(std::vector<Match> matches, FindAll());
-    std::stable_sort(matches.begin(), matches.end(), [this](const Match& left, const Match& right) {
-      return IsBefore(request_.sort(), left.record, right.record);
-    });
+    std::stable_sort(matches.begin(), matches.end(),
+                     [this](const Match& left, const Match& right) { return IsBefore(left.record, right.record); });
     if (request_.reverse()) std::reverse(matches.begin(), matches.end());
     for (size_t i = request_.skip(); i < matches.size() && page_.next().empty(); ++i) {
       auto& [key, record] = matches[i];
@@ -72,9 +57,9 @@ class RangeQuery {
 
   bool HasValues() const { return !request_.keys_only() && !request_.count_only(); }
   bool IsByValue() const { return request_.sort() == RangeRequest::SORT_VALUE; }
-  bool Matches(const KeyCounters& counters) const {
-    return IsBetween(counters.create_revision, request_.min_create_revision(), request_.max_create_revision()) &&
-           IsBetween(counters.modified.main, request_.min_mod_revision(), request_.max_mod_revision());
+  bool Matches(const KeyCounters& counters) const { return PassesFilters(request_, counters); }
+  bool IsBefore(const KeyRecord& left, const KeyRecord& right) const {
+    return IsByValue() ? left.value < right.value : RankOf(request_, left.counters) < RankOf(request_, right.counters);
   }
 
   // Adds a key to the page. False if that is full.
@@ -128,6 +113,26 @@ Status ReadPage(const View& view, const RangeRequest& request, v1::RangeResponse
   page.set_revision(request.revision() == 0 ? view.state().revision : request.revision());
   RangeQuery query(view, request, page);
   return request.sort() == RangeRequest::SORT_KEY ? query.ReadByKey() : query.ReadSorted();
+}
+
+Status ReadPage(const View& view, const v1::HistoryRequest& request, v1::HistoryResponse& page) {
+  const State& state = view.state();
+  const RevisionSpan span{.oldest = state.oldest,
+                          .newest = request.revision() == 0 ? state.revision : request.revision()};
+  RETURN_IF_ERROR(view.CheckReadable(span.newest));
+  page.set_oldest_revision(span.oldest);
+  size_t bytes = 0;
+  VisitHistory(*view.snapshot(), request.key(), span, [&](KeyRecord record) {
+    bytes += request.key().size() + record.value.size() + kKeyOverheadBytes;
+    const size_t count = page.changes().size();
+    if (count == LimitOf(request.limit(), kBudgetKeys) || (count > 0 && bytes > kBudgetBytes)) {
+      page.set_next(std::max(record.counters.modified.main, span.oldest));
+      return false;
+    }
+    *page.add_changes() = ToKeyValue(request.key(), std::move(record));
+    return true;
+  });
+  return OkStatus();
 }
 
 }  // namespace decree::kv

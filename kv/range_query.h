@@ -1,5 +1,6 @@
 #pragma once
-// Answers a client's request for a range: filters, order, limits. kv.proto says what its fields mean.
+// Answers a client's request for a range of keys, with filters, order and limits, or for a range of one key's changes.
+// kv.proto says what their fields mean.
 
 #include "decree/v1/kv.pb.h"
 #include "kv/view.h"
@@ -12,5 +13,7 @@ namespace decree::kv {
 //
 // kOutOfRange: there is no such revision yet, or not any more. kFailedPrecondition: there is too much to sort.
 Status ReadPage(const View& view, const v1::RangeRequest& request, v1::RangeResponse& page);
+// The same for `changes`, `next` and `oldest_revision`.
+Status ReadPage(const View& view, const v1::HistoryRequest& request, v1::HistoryResponse& page);
 
 }  // namespace decree::kv

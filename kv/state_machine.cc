@@ -5,10 +5,11 @@
 #include <glog/logging.h>
 
 #include "kv/operations/key_operations.h"
+#include "kv/operations/transaction.h"
 #include "kv/received_state.h"
+#include "kv/result.h"
 #include "kv/sessions/answer_block.h"
 #include "kv/snapshot/state_reader.h"
-#include "paxos/base/byte_reader.h"
 #include "paxos/base/rare_case.h"
 
 namespace decree::kv {
@@ -20,43 +21,8 @@ constexpr int kIndexBits = 20;
 constexpr size_t kMuchWork = 1 << 20;
 // Ranges can take long and write next to nothing. After so many slots with some, a checkpoint keeps restarts short.
 constexpr size_t kRangeSlotsMax = 2000;
-
-void PutDetail(std::string& out, const v1::CommandResult& result) {
-  if (result.has_numbers()) {
-    PutU64(out, static_cast<uint64_t>(result.numbers().before()));
-    PutU64(out, static_cast<uint64_t>(result.numbers().after()));
-  } else if (result.has_range()) {
-    PutU32(out, result.range().keys());
-  } else if (result.has_guard_key()) {
-    PutU64(out, result.guard_key().mod_revision());
-  }
-}
-
-// Serialises a result deterministically, independently of Protobuf's version.
-std::string ResultBytes(const v1::CommandResult& result) {
-  constexpr size_t kUsualBytes = 64;
-  std::string out;
-  out.reserve(kUsualBytes);
-  PutU8(out, static_cast<uint8_t>(result.refusal()));
-  PutU64(out, result.revision());
-  PutU8(out, static_cast<uint8_t>((result.found() ? 1 : 0) | (result.changed() ? 2 : 0)));
-  PutU64(out, result.version());
-  PutU64(out, result.previous_revision());
-  PutU32(out, result.previous_value_bytes());
-  PutU64(out, result.session());
-  if (result.has_settled()) PutString(out, ResultBytes(result.settled()));
-  if (result.oldest_revision() != 0) PutU64(out, result.oldest_revision());
-  PutDetail(out, result);
-  return out;
-}
-
-// Nothing if it was removed since.
-std::optional<v1::KeyValue> ToPrevious(const std::optional<std::string>& bytes) {
-  if (!bytes.has_value()) return std::nullopt;
-  StatusOr<KeyChange> change = DecodeKeyChange(*bytes);
-  CHECK(change.ok()) << change.status();
-  return ToKeyValue(change->key, std::move(change->record));
-}
+// So many are looked up in well under a millisecond.
+constexpr int kFewRecords = 32;
 
 }  // namespace
 
@@ -92,14 +58,18 @@ std::string StateMachine::StoredAnswer(uint64_t session, uint64_t number) const 
   return RequireAnswer(*block, number);
 }
 
-std::optional<v1::KeyValue> StateMachine::PreviousOf(const v1::CommandResult& result) const {
-  return ToPrevious(writes_->Get(ChangeKey({.main = Telling(result).previous_revision()})));
-}
-
-bool StateMachine::PreviousFromMemory(const v1::CommandResult& result, std::optional<v1::KeyValue>& previous) const {
-  std::optional<std::string> change;
-  if (!writes_->GetFromMemory(ChangeKey({.main = Telling(result).previous_revision()}), change)) return false;
-  previous = ToPrevious(change);
+bool StateMachine::RecordsFromMemory(const v1::CommandResult& result, std::optional<Records>& records) const {
+  if (Telling(result).range().tells() || Telling(result).txn().revisions_size() > kFewRecords) return false;
+  records.emplace();
+  for (const Revision revision : ChangesToldBy(result)) {
+    std::optional<std::string> change;
+    if (!writes_->GetFromMemory(ChangeKey(revision), change)) return false;
+    if (!change.has_value()) {
+      records.reset();
+      break;
+    }
+    records->push_back(ChangeToKeyValue(*change));
+  }
   return true;
 }
 
@@ -195,9 +165,8 @@ bool StateMachine::ReadAhead(const paxos::SlotCommands& slot, std::vector<std::f
   for (const std::string_view command : slot.commands) needs.Add(command);
   if (!needs.ranges.empty() || needs.work >= kMuchWork) {
     if (slot.slot != state_.applied.Next()) return false;
-    for (const RangeLookup& lookup : needs.ranges) reads.push_back(ReadRangeAhead(lookup));
     // Even if there is nothing to read, the node is to have a turn between any two such slots.
-    if (needs.ranges.empty()) reads.emplace_back([] {});
+    reads.push_back(needs.ranges.empty() ? std::function<void()>([] {}) : ReadRangesAhead(std::move(needs.ranges)));
   }
   for (const Lookup& lookup : needs.keys) {
     if (IsInMemory(lookup)) continue;
@@ -210,25 +179,17 @@ bool StateMachine::ReadAhead(const paxos::SlotCommands& slot, std::vector<std::f
   return true;
 }
 
-std::function<void()> StateMachine::ReadRangeAhead(const RangeLookup& lookup) {
-  const auto ahead = std::make_shared<HeadsAhead>();
-  ahead->range = lookup.range;
-  ranges_ahead_.push_back(ahead);
-  const std::shared_ptr<const Store::Snapshot> snapshot = CurrentStore().TakeSnapshot();
-  return [ahead, snapshot, keys_max = lookup.keys_max] { ahead->Read(*snapshot, keys_max); };
+std::function<void()> StateMachine::ReadRangesAhead(std::vector<RangeLookup> lookups) {
+  ranges_ahead_ = std::make_shared<StoredHeads>(CurrentStore().TakeSnapshot());
+  return [ahead = ranges_ahead_, lookups = std::move(lookups)] { ahead->ReadAhead(lookups); };
 }
 
-uint64_t StateMachine::ReadProgress() const {
-  uint64_t bytes = 0;
-  for (const auto& ahead : ranges_ahead_) bytes += ahead->bytes_read;
-  return bytes;
-}
+uint64_t StateMachine::ReadProgress() const { return ranges_ahead_ == nullptr ? 0 : ranges_ahead_->bytes_read(); }
 
-Overlay::RangesAhead StateMachine::TakeRangesAhead() {
-  for (const auto& ahead : ranges_ahead_) {
-    if (ahead->littered.has_value()) compaction_->OnLittered(*ahead->littered);
-  }
-  if (!ranges_ahead_.empty() && ++range_slots_ == kRangeSlotsMax) {
+std::shared_ptr<StoredHeads> StateMachine::TakeRangesAhead() {
+  if (ranges_ahead_ == nullptr) return nullptr;
+  if (ranges_ahead_->littered().has_value()) compaction_->OnLittered(*ranges_ahead_->littered());
+  if (++range_slots_ == kRangeSlotsMax) {
     range_slots_ = 0;
     BeginCheckpoint();
   }
@@ -325,7 +286,16 @@ void StateMachine::Stamp(v1::CommandResult& result) const {
 
 void StateMachine::ExecuteOnKeys(v1::Command& command, Overlay& overlay, v1::CommandResult& result) {
   if (!CheckCommand(command).ok()) return result.set_refusal(v1::CommandResult::REFUSAL_LIMIT);
-  KeyOperations(overlay, state_.revision, result).Execute(command);
+  if (!PassesGuard(command, overlay, result)) return;
+  Revision next{.main = state_.revision + 1};
+  if (command.has_txn()) {
+    Transaction transaction(*command.mutable_txn(), overlay, next.main, result);
+    transaction.Run();
+    transaction.Commit(overlay);
+  } else {
+    KeyOperations(overlay, next, result).Execute(command);
+  }
+  if (result.changed()) state_.revision = next.main;
 }
 
 void StateMachine::Compact(const v1::CompactOperation& compact, v1::CommandResult& result) {

@@ -83,16 +83,8 @@ class StateMachine final : public paxos::StateMachine {
   std::optional<std::string> AnswerTo(v1::Command& request) const;
   // What became of a session's request; fills in `result` if it has ended. For the applying thread.
   RequestFate FateOf(uint64_t session, uint64_t number, v1::CommandResult& result) const;
-  // The result that refers to a record: the request's own, or that of the request which it has settled.
-  static const v1::CommandResult& Telling(const v1::CommandResult& result) {
-    return result.has_settled() ? result.settled() : result;
-  }
-  // The record that a result refers to; nothing if there is none, or if this node does not have it. For the applying
-  // thread.
-  std::optional<v1::KeyValue> PreviousOf(const v1::CommandResult& result) const;
-  // The same without waiting for the disk: false if that would be necessary. After the change was read from a `View`,
-  // on any thread, it is in memory.
-  bool PreviousFromMemory(const v1::CommandResult& result, std::optional<v1::KeyValue>& previous) const;
+  // Like `View::RecordsOf`, but false if it would wait for the disk, or take long. For the applying thread.
+  bool RecordsFromMemory(const v1::CommandResult& result, std::optional<Records>& records) const;
   // The state as applied so far; the same object until the next `Apply`. For the applying thread.
   std::shared_ptr<const View> view();
   uint64_t SizeBytes() const { return store_->SizeBytes(); }
@@ -124,9 +116,9 @@ class StateMachine final : public paxos::StateMachine {
   StateMachine(StateMachine&&) = default;
   StateMachine& operator=(StateMachine&&) = default;
 
-  std::function<void()> ReadRangeAhead(const RangeLookup& lookup);
+  std::function<void()> ReadRangesAhead(std::vector<RangeLookup> lookups);
   // What was read ahead, after seeing to it that ranges stay cheap.
-  Overlay::RangesAhead TakeRangesAhead();
+  std::shared_ptr<StoredHeads> TakeRangesAhead();
   bool IsInMemory(const Lookup& lookup);
   v1::CommandResult Execute(std::string_view bytes, const Position& position, Overlay& overlay);
   void ExecuteInSession(v1::Command& command, Overlay& overlay, v1::CommandResult& result);
@@ -155,10 +147,10 @@ class StateMachine final : public paxos::StateMachine {
   Sessions sessions_;
   std::unique_ptr<StagedWrites> writes_;
   std::unique_ptr<NewestRecords> newest_;
-  std::shared_ptr<const View> view_;   // null after an `Apply` until it is needed
-  size_t last_bytes_ = 0;              // that the last `Apply` has written
-  Overlay::RangesAhead ranges_ahead_;  // for the next `Apply`
-  size_t range_slots_ = 0;             // slots with ranges, since the last checkpoint that they have caused
+  std::shared_ptr<const View> view_;           // null after an `Apply` until it is needed
+  size_t last_bytes_ = 0;                      // that the last `Apply` has written
+  std::shared_ptr<StoredHeads> ranges_ahead_;  // for the next `Apply`
+  size_t range_slots_ = 0;                     // slots with ranges, since the last checkpoint that they have caused
 };
 
 }  // namespace decree::kv

@@ -6,6 +6,7 @@
 
 #include "kv/keys/key_codec.h"
 #include "kv/keys/record_reader.h"
+#include "kv/result.h"
 
 namespace decree::kv {
 
@@ -20,6 +21,12 @@ v1::KeyValue ToKeyValue(std::string_view key, KeyRecord record) {
   return kv;
 }
 
+v1::KeyValue ChangeToKeyValue(std::string_view bytes) {
+  StatusOr<KeyChange> change = DecodeKeyChange(bytes);
+  CHECK(change.ok()) << change.status();
+  return ToKeyValue(change->key, std::move(change->record));
+}
+
 std::optional<KeyCounters> View::CountersOf(std::string_view key) const { return ReadCounters(*snapshot_, key); }
 
 std::optional<KeyRecord> View::Get(std::string_view key) const {
@@ -28,8 +35,7 @@ std::optional<KeyRecord> View::Get(std::string_view key) const {
   return ReadChange(*snapshot_, key, counters->modified);
 }
 
-StatusOr<std::optional<std::string>> View::Scan(const KeyRange& range, uint64_t revision, const RangeVisitor& visit,
-                                                const ScanOptions& options) const {
+Status View::CheckReadable(uint64_t revision) const {
   if (revision > state_.revision) {
     return absl::OutOfRangeError(StrCat("revision ", revision, " is not made yet; the newest is ", state_.revision));
   }
@@ -37,6 +43,12 @@ StatusOr<std::optional<std::string>> View::Scan(const KeyRange& range, uint64_t 
     return absl::OutOfRangeError(
         StrCat("revision ", revision, " was compacted; the oldest that can be read is ", state_.oldest));
   }
+  return OkStatus();
+}
+
+StatusOr<std::optional<std::string>> View::Scan(const KeyRange& range, uint64_t revision, const RangeVisitor& visit,
+                                                const ScanOptions& options) const {
+  RETURN_IF_ERROR(CheckReadable(revision));
   return ScanRange(*snapshot_, range, revision == state_.revision ? kNewestRevision : revision, visit, options);
 }
 
@@ -44,8 +56,20 @@ KeyRecord View::RecordWith(std::string_view key, const KeyCounters& counters) co
   return ReadChange(*snapshot_, key, counters.modified);
 }
 
-std::optional<std::vector<v1::KeyValue>> View::DeletedBy(uint64_t revision, uint32_t keys) const {
-  std::vector<v1::KeyValue> records;
+std::optional<Records> View::RecordsOf(const v1::CommandResult& result) const {
+  const v1::CommandResult& telling = Telling(result);
+  if (telling.range().tells()) return DeletedBy(telling.revision(), telling.range().keys());
+  Records records;
+  for (const Revision revision : ChangesToldBy(result)) {
+    const std::optional<std::string> change = snapshot_->GetUncached(ChangeKey(revision));
+    if (!change.has_value()) return std::nullopt;
+    records.push_back(ChangeToKeyValue(*change));
+  }
+  return records;
+}
+
+std::optional<Records> View::DeletedBy(uint64_t revision, uint32_t keys) const {
+  Records records;
   VisitChanges({.main = revision}, [&](const KeyChange& deletion) {
     if (deletion.record.counters.modified.main != revision) return false;
     const std::optional<std::string> before = snapshot_->GetUncached(ChangeKey(deletion.record.previous));

@@ -50,7 +50,12 @@ using PipelinedMethods = std::tuple<
                     &v1::PipelinedResponse::mutable_min, v1::PipelinedRequest::kMin, v1::PipelinedResponse::kMin>,
     PipelinedMethod<v1::AppendRequest, v1::AppendResponse, &v1::PipelinedRequest::mutable_append,
                     &v1::PipelinedResponse::mutable_append, v1::PipelinedRequest::kAppend,
-                    v1::PipelinedResponse::kAppend>>;
+                    v1::PipelinedResponse::kAppend>,
+    PipelinedMethod<v1::TxnRequest, v1::TxnResponse, &v1::PipelinedRequest::mutable_txn,
+                    &v1::PipelinedResponse::mutable_txn, v1::PipelinedRequest::kTxn, v1::PipelinedResponse::kTxn>,
+    PipelinedMethod<v1::HistoryRequest, v1::HistoryResponse, &v1::PipelinedRequest::mutable_history,
+                    &v1::PipelinedResponse::mutable_history, v1::PipelinedRequest::kHistory,
+                    v1::PipelinedResponse::kHistory>>;
 
 namespace internal {
 

@@ -1,7 +1,5 @@
 #include "kv/keys/overlay.h"
 
-#include <algorithm>
-#include <map>
 #include <utility>
 
 #include <glog/logging.h>
@@ -21,12 +19,11 @@ Overlay::Seen& Overlay::See(const std::string& key) {
 
 const std::optional<KeyCounters>& Overlay::CountersOf(const std::string& key) { return See(key).counters; }
 
-const std::optional<KeyRecord>& Overlay::RecordOf(const std::string& key) {
+const std::string& Overlay::ValueOf(const std::string& key) {
   Seen& seen = See(key);
-  if (seen.counters.has_value() && !seen.record.has_value()) {
-    seen.record = newest_.RecordWith(key, *seen.counters);
-  }
-  return seen.record;
+  CHECK(seen.counters.has_value()) << "a missing key has no value";
+  if (!seen.record.has_value()) seen.record = newest_.RecordWith(key, *seen.counters);
+  return seen.record->value;
 }
 
 void Overlay::Change(const std::string& key, KeyRecord record) {
@@ -45,6 +42,7 @@ void Overlay::Change(const std::string& key, KeyRecord record) {
     seen.counters = record.counters;
     seen.record = std::move(record);
   }
+  if (staged_heads_.has_value()) staged_heads_->Set(key, seen.counters);
 }
 
 void Overlay::Put(const std::string& key, const std::string& value) {
@@ -66,24 +64,19 @@ void Overlay::Remove(const std::string& key) {
 
 // ---- Ranges ----
 
-void Overlay::VisitRange(const KeyRange& range, const std::function<bool(Head)>& visit) const {
-  std::map<std::string_view, std::optional<KeyCounters>> changed;
-  const auto note = [&](std::string_view head_key, StagedWrites::Value head) {
+ChangedHeads Overlay::ReadStagedHeads() const {
+  ChangedHeads heads;
+  writes_.Visit(HeadKey(""), HeadsEnd(), [&](std::string_view head_key, StagedWrites::Value head) {
     if (IsPlanted(PlantedBug::kRangeMissesBatch) && head.has_value()) return;
-    changed.emplace(KeyOfHead(head_key), head.has_value() ? std::optional(RequireKeyCounters(*head)) : std::nullopt);
-  };
-  writes_.Visit(HeadKey(range.first), range.end.empty() ? HeadsEnd() : HeadKey(range.end), note);
-  const HeadsAhead nothing{.range = range};
-  const auto ahead = std::ranges::find_if(ahead_, [&](const auto& read) { return read->range == range; });
-  HeadCursor cursor(writes_.store(), ahead == ahead_.end() ? nothing : **ahead);
-  std::optional<Head> stored = cursor.Next();
-  for (const auto& [key, counters] : changed) {
-    for (; stored.has_value() && stored->key <= key; stored = cursor.Next()) {
-      if (stored->key != key && !visit(*std::move(stored))) return;
-    }
-    if (counters.has_value() && !visit({.key = std::string(key), .counters = *counters})) return;
-  }
-  while (stored.has_value() && visit(*std::move(stored))) stored = cursor.Next();
+    heads.Set(KeyOfHead(head_key), head.has_value() ? std::optional(RequireKeyCounters(*head)) : std::nullopt);
+  });
+  return heads;
+}
+
+void Overlay::VisitRange(const KeyRange& range, const HeadVisitor& visit) {
+  if (stored_heads_ == nullptr) stored_heads_ = std::make_shared<StoredHeads>(writes_.store().TakeSnapshot());
+  if (!staged_heads_.has_value()) staged_heads_ = ReadStagedHeads();
+  staged_heads_->VisitOver(*stored_heads_, range, visit);
 }
 
 void Overlay::DeleteVisited(const Head& head, Revision revision) {
@@ -120,7 +113,8 @@ void Overlay::Flush() {
     if (seen.is_changed) newest_.Set(key, seen.counters);
   }
   keys_.clear();
-  ahead_.clear();
+  stored_heads_.reset();
+  staged_heads_.reset();
 }
 
 }  // namespace decree::kv

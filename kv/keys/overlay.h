@@ -5,46 +5,38 @@
 // Everything written is folded into the running digest, so replicas with equal digests have made the same changes.
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "absl/container/node_hash_map.h"
 
-#include "kv/keys/head_cursor.h"
+#include "kv/keys/changed_heads.h"
 #include "kv/keys/key_record.h"
+#include "kv/keys/keys.h"
 #include "kv/keys/newest_records.h"
+#include "kv/keys/stored_heads.h"
 #include "kv/store/staged_writes.h"
 
 namespace decree::kv {
 
-class Overlay {
+class Overlay final : public WritableKeys {
  public:
   // `digest` covers everything written before. `writes` and `newest` must outlive the overlay.
   Overlay(StagedWrites& writes, NewestRecords& newest, uint64_t digest)
       : writes_(writes), newest_(newest), digest_(digest) {}
 
-  // The counters of the key's current record; nothing if there is no such key. Valid until the key is changed.
-  const std::optional<KeyCounters>& CountersOf(const std::string& key);
-  // The key's current record with its value; nothing if there is no such key. Valid until the key is changed.
-  const std::optional<KeyRecord>& RecordOf(const std::string& key);
-  // Adds a change of the key, and links it to the previous one. A change that is `deleted` removes the key.
-  void Change(const std::string& key, KeyRecord record);
+  // ---- Keys ----
 
-  // ---- Ranges ----
-
-  // Visits the keys of the range in order, those of the store merged with what is staged, until `visit` returns
-  // false.
-  void VisitRange(const KeyRange& range, const std::function<bool(Head)>& visit) const;
-  // Deletes a key that was just visited, without looking it up again.
-  void DeleteVisited(const Head& head, Revision revision);
-  // Hands over what was read ahead from the store as it is now.
-  using RangesAhead = std::vector<std::shared_ptr<const HeadsAhead>>;
-  void SetAhead(RangesAhead ahead) { ahead_ = std::move(ahead); }
+  const std::optional<KeyCounters>& CountersOf(const std::string& key) override;
+  const std::string& ValueOf(const std::string& key) override;
+  void VisitRange(const KeyRange& range, const HeadVisitor& visit) override;
+  void Change(const std::string& key, KeyRecord record) override;
+  void DeleteVisited(const Head& head, Revision revision) override;
+  // Hands over what was read ahead from the store as it is now; null if nothing was.
+  void SetAhead(std::shared_ptr<StoredHeads> ahead) { stored_heads_ = std::move(ahead); }
 
   // ---- Sessions (sessions.h) ----
 
@@ -82,12 +74,15 @@ class Overlay {
   };
 
   Seen& See(const std::string& key);
+  ChangedHeads ReadStagedHeads() const;
 
   StagedWrites& writes_;
   NewestRecords& newest_;
   size_t bytes_ = 0;
   uint64_t digest_;
-  RangesAhead ahead_;
+  // Both are made when the batch's first range needs them.
+  std::shared_ptr<StoredHeads> stored_heads_;
+  std::optional<ChangedHeads> staged_heads_;
   absl::node_hash_map<std::string, Seen> keys_;
 };
 

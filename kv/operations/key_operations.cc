@@ -7,6 +7,7 @@
 
 #include <glog/logging.h>
 
+#include "kv/operations/budget.h"
 #include "paxos/base/planted_bug.h"
 
 namespace decree::kv {
@@ -17,11 +18,11 @@ using v1::CommandResult;
 // Whether a key that exists is as the operation expects. Compares the value only if the sizes match, so the cost of a
 // comparison was paid by the bytes that the client has sent.
 template <typename Operation>
-bool IsAsExpected(const Operation& operation, const KeyCounters& head, Overlay& overlay) {
+bool IsAsExpected(const Operation& operation, const KeyCounters& head, Keys& keys) {
   switch (operation.expected_case()) {
     case Operation::kExpectedValue:
       return head.value_bytes == operation.expected_value().size() &&
-             overlay.RecordOf(operation.key())->value == operation.expected_value();
+             keys.ValueOf(operation.key()) == operation.expected_value();
     case Operation::kExpectedVersion:
       return head.version == operation.expected_version();
     case Operation::kExpectedModRevision:
@@ -54,15 +55,50 @@ std::optional<int64_t> NumberAfter(const v1::CounterOperation& counter, std::opt
   return after;
 }
 
-bool IsWithinBudget(const v1::DeleteRangeOperation& del, size_t keys, size_t bytes) {
-  if (keys == 1 && del.bytes_max() == 0) return true;
-  return keys <= LimitOf(del.keys_max(), kBudgetKeys) && bytes <= LimitOf(del.bytes_max(), kBudgetBytes);
-}
-
 }  // namespace
 
+bool PassesGuard(const v1::Command& command, Keys& keys, CommandResult& result) {
+  if (!command.has_guard()) return true;
+  const v1::CommandGuard& guard = command.guard();
+  const std::optional<KeyCounters>& head = keys.CountersOf(guard.key());
+  if (guard.create_revision() == (head.has_value() ? head->create_revision : 0)) return true;
+  if (IsPlanted(PlantedBug::kGuardAcceptsAnyHolder) && head.has_value() && guard.create_revision() != 0) return true;
+  result.set_refusal(CommandResult::REFUSAL_GUARD);
+  if (head.has_value()) {
+    CommandResult::GuardKey& found = *result.mutable_guard_key();
+    found.set_create_revision(head->create_revision);
+    found.set_mod_revision(head->modified.main);
+    found.set_version(head->version);
+  }
+  return false;
+}
+
+const std::string* KeyWrittenBy(const v1::Command& command) {
+  switch (command.operation_case()) {
+    case v1::Command::kPut:
+      return &command.put().key();
+    case v1::Command::kDelete:
+      return &command.delete_().key();
+    case v1::Command::kCompareAndSwap:
+      return &command.compare_and_swap().key();
+    case v1::Command::kCompareAndDelete:
+      return &command.compare_and_delete().key();
+    case v1::Command::kCounter:
+      return &command.counter().key();
+    case v1::Command::kAppend:
+      return &command.append().key();
+    default:
+      return nullptr;
+  }
+}
+
+void ClearPrevious(CommandResult& result) {
+  result.clear_previous_revision();
+  result.clear_previous_sub_revision();
+  result.clear_previous_value_bytes();
+}
+
 void KeyOperations::Execute(v1::Command& command) {
-  if (command.has_guard() && !Passes(command.guard())) return;
   switch (command.operation_case()) {
     case v1::Command::kPut:
       return Put(*command.mutable_put());
@@ -83,20 +119,6 @@ void KeyOperations::Execute(v1::Command& command) {
   }
 }
 
-bool KeyOperations::Passes(const v1::CommandGuard& guard) {
-  const std::optional<KeyCounters>& head = overlay_.CountersOf(guard.key());
-  if (guard.create_revision() == (head.has_value() ? head->create_revision : 0)) return true;
-  if (IsPlanted(PlantedBug::kGuardAcceptsAnyHolder) && head.has_value() && guard.create_revision() != 0) return true;
-  Refuse(CommandResult::REFUSAL_GUARD);
-  if (head.has_value()) {
-    CommandResult::GuardKey& found = *result_.mutable_guard_key();
-    found.set_create_revision(head->create_revision);
-    found.set_mod_revision(head->modified.main);
-    found.set_version(head->version);
-  }
-  return false;
-}
-
 // ---- Operations ----
 
 void KeyOperations::Put(v1::PutOperation& put) {
@@ -110,25 +132,24 @@ void KeyOperations::Delete(const v1::DeleteOperation& del) {
 
 void KeyOperations::CompareAndSwap(v1::CompareAndSwapOperation& swap) {
   const std::optional<KeyCounters>& head = Find(swap.key(), /*tells=*/true);
-  const bool swaps = head.has_value() ? IsAsExpected(swap, *head, overlay_) : swap.expected_absent();
+  const bool swaps = head.has_value() ? IsAsExpected(swap, *head, keys_) : swap.expected_absent();
   if (swaps) Set(swap.key(), std::move(*swap.mutable_value()));
 }
 
 void KeyOperations::CompareAndDelete(const v1::CompareAndDeleteOperation& del) {
   const std::optional<KeyCounters>& head = Find(del.key(), /*tells=*/true);
-  if (head.has_value() && IsAsExpected(del, *head, overlay_)) Remove(del.key());
+  if (head.has_value() && IsAsExpected(del, *head, keys_)) Remove(del.key());
 }
 
 void KeyOperations::DeleteRange(const v1::DeleteRangeOperation& del) {
   std::vector<Head> heads;
-  size_t bytes = 0;
-  bool fits = true;
-  overlay_.VisitRange(RangeOf(del), [&](Head head) {
-    bytes += head.key.size() + head.counters.value_bytes;
-    fits = IsWithinBudget(del, heads.size() + 1, bytes);
-    if (fits) heads.push_back(std::move(head));
-    return fits;
+  Budget budget(del);
+  keys_.VisitRange(RangeOf(del), [&](const std::string& key, const KeyCounters& counters) {
+    if (!budget.Meet(key) || !budget.Charge(key, counters.value_bytes)) return false;
+    heads.push_back({.key = key, .counters = counters});
+    return true;
   });
+  const bool fits = budget.holds();
   if (fits && del.max_create_revision() != 0) {
     std::erase_if(heads, [&](const Head& head) { return head.counters.create_revision > del.max_create_revision(); });
   }
@@ -137,15 +158,14 @@ void KeyOperations::DeleteRange(const v1::DeleteRangeOperation& del) {
   if (heads.empty()) return;
   result_.set_changed(true);
   result_.mutable_range()->set_tells(del.return_previous());
-  ++revision_;
-  for (uint32_t sub = 0; sub < heads.size(); ++sub) overlay_.DeleteVisited(heads[sub], {.main = revision_, .sub = sub});
+  for (const Head& head : heads) keys_.DeleteVisited(head, TakeRevision());
 }
 
 void KeyOperations::Count(const v1::CounterOperation& counter) {
   const std::optional<KeyCounters>& head = Find(counter.key(), counter.return_previous());
   std::optional<int64_t> before;
   if (head.has_value()) {
-    if (head->value_bytes <= kNumberBytesMax) before = ParseNumber(overlay_.RecordOf(counter.key())->value);
+    if (head->value_bytes <= kNumberBytesMax) before = ParseNumber(keys_.ValueOf(counter.key()));
     if (!before.has_value()) return Refuse(CommandResult::REFUSAL_NOT_A_NUMBER);
   }
   result_.mutable_numbers()->set_before(before.value_or(0));
@@ -165,47 +185,44 @@ void KeyOperations::Append(const v1::AppendOperation& append) {
   result_.mutable_numbers()->set_after(static_cast<int64_t>(after));
   if (!head.has_value()) return Set(append.key(), append.suffix());
   if (after == before) return result_.set_version(head->version);
-  Set(append.key(), StrCat(overlay_.RecordOf(append.key())->value, append.suffix()));
+  Set(append.key(), StrCat(keys_.ValueOf(append.key()), append.suffix()));
 }
 
 // ---- What they share ----
 
 const std::optional<KeyCounters>& KeyOperations::Find(const std::string& key, bool tells) {
-  const std::optional<KeyCounters>& head = overlay_.CountersOf(key);
+  const std::optional<KeyCounters>& head = keys_.CountersOf(key);
   result_.set_found(head.has_value());
   if (head.has_value() && tells) {
-    CHECK_EQ(head->modified.sub, 0u) << "a result has no room for it";
     result_.set_previous_revision(head->modified.main);
+    result_.set_previous_sub_revision(head->modified.sub);
     result_.set_previous_value_bytes(head->value_bytes);
   }
   return head;
 }
 
 void KeyOperations::Set(const std::string& key, std::string value) {
-  ++revision_;
-  KeyCounters counters{.create_revision = revision_,
-                       .modified = {.main = revision_},
+  KeyCounters counters{.create_revision = next_.main,
+                       .modified = TakeRevision(),
                        .version = 1,
                        .value_bytes = static_cast<uint32_t>(value.size())};
-  if (const std::optional<KeyCounters>& before = overlay_.CountersOf(key)) {
+  if (const std::optional<KeyCounters>& before = keys_.CountersOf(key)) {
     counters.create_revision = before->create_revision;
     counters.version = before->version + 1;
   }
   result_.set_changed(true);
   result_.set_version(counters.version);
-  overlay_.Change(key, {.counters = counters, .value = std::move(value)});
+  keys_.Change(key, {.counters = counters, .value = std::move(value)});
 }
 
 void KeyOperations::Remove(const std::string& key) {
   result_.set_changed(true);
-  overlay_.Change(key, {.counters = {.modified = {.main = ++revision_}}, .deleted = true});
+  keys_.Change(key, {.counters = {.modified = TakeRevision()}, .deleted = true});
 }
 
 void KeyOperations::Refuse(CommandResult::Refusal refusal) {
   result_.set_refusal(refusal);
-  // An error carries no record.
-  result_.clear_previous_revision();
-  result_.clear_previous_value_bytes();
+  ClearPrevious(result_);  // An error carries no record.
 }
 
 }  // namespace decree::kv

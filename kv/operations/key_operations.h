@@ -1,5 +1,5 @@
 #pragma once
-// What commands do to keys. Each takes one revision if it changes anything, and changes nothing if it is refused.
+// What commands do to keys. An operation that is refused changes nothing.
 
 #include <cstddef>
 #include <cstdint>
@@ -7,27 +7,31 @@
 #include <string>
 
 #include "decree/v1/log.pb.h"
-#include "kv/keys/overlay.h"
+#include "kv/keys/keys.h"
 
 namespace decree::kv {
 
 // No counter's value is longer: a sign and 19 digits.
 inline constexpr size_t kNumberBytesMax = 20;
 
-// Carries out one command.
+// Whether the command has no guard, or one that holds. Otherwise `result` becomes the refusal.
+bool PassesGuard(const v1::Command& command, Keys& keys, v1::CommandResult& result);
+// The key of an operation that writes a single one; null for any other.
+const std::string* KeyWrittenBy(const v1::Command& command);
+// Makes the result tell no previous record.
+void ClearPrevious(v1::CommandResult& result);
+
+// Carries out one write, by itself or in a transaction.
 class KeyOperations {
  public:
-  // `revision` is the store's, which a change raises. All references must outlive this object.
-  KeyOperations(Overlay& overlay, uint64_t& revision, v1::CommandResult& result)
-      : overlay_(overlay), revision_(revision), result_(result) {}
+  // Each change takes `next`, and raises its sub-revision. All references must outlive this object.
+  KeyOperations(WritableKeys& keys, Revision& next, v1::CommandResult& result)
+      : keys_(keys), next_(next), result_(result) {}
 
-  // `command` has an operation on keys and was checked (command.h). Values are moved out of it.
+  // `command` is a write, but no transaction, and was checked (command.h). Values are moved out of it.
   void Execute(v1::Command& command);
 
  private:
-  // Refuses the command if the guard does not hold.
-  bool Passes(const v1::CommandGuard& guard);
-
   void Put(v1::PutOperation& put);
   void Delete(const v1::DeleteOperation& del);
   void CompareAndSwap(v1::CompareAndSwapOperation& swap);
@@ -41,10 +45,11 @@ class KeyOperations {
   const std::optional<KeyCounters>& Find(const std::string& key, bool tells);
   void Set(const std::string& key, std::string value);
   void Remove(const std::string& key);
+  Revision TakeRevision() { return {.main = next_.main, .sub = next_.sub++}; }
   void Refuse(v1::CommandResult::Refusal refusal);
 
-  Overlay& overlay_;
-  uint64_t& revision_;
+  WritableKeys& keys_;
+  Revision& next_;
   v1::CommandResult& result_;
 };
 

@@ -1,11 +1,15 @@
 #include "kv/operations/needs.h"
 
 #include <algorithm>
+#include <span>
 
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/wire_format_lite.h>
 
+#include "kv/operations/comparison.h"
 #include "kv/operations/key_operations.h"
+#include "kv/operations/listing.h"
+#include "kv/transaction_shape.h"
 
 namespace decree::kv {
 namespace {
@@ -16,10 +20,30 @@ constexpr int kNoField = 0;
 constexpr size_t kDeletionWork = 200;
 // However few keys a range has, LevelDB may have to pass many that were deleted.
 constexpr size_t kRangeWorkMin = 512 << 10;
+// Of each range in a transaction, for finding its beginning.
+constexpr size_t kSeekWork = 16 << 10;
+// The ranges of a transaction share one budget, and nobody knows beforehand which will use it. So many budgets are read
+// ahead, in equal parts: enough for a range each in its compares and its two lists. The rest is read when it is needed.
+constexpr size_t kBudgetsAhead = 3;
 
 size_t WorkOf(const v1::AppendOperation& append) { return LimitOf(append.length_max(), kValueBytesMax); }
-size_t WorkOf(const v1::DeleteRangeOperation& del) {
-  return std::max(kRangeWorkMin, LimitOf(del.keys_max(), kBudgetKeys) * kDeletionWork);
+size_t WorkOfRange(size_t keys_max) { return std::max(kRangeWorkMin, LimitOf(keys_max, kBudgetKeys) * kDeletionWork); }
+
+size_t WorkOf(const v1::TransactionOperation& txn) {
+  size_t ranges = 0;
+  size_t value_bytes = 0;
+  VisitParts(
+      txn,
+      [&](const v1::Comparison& comparison) {
+        if (IsOfRange(comparison)) ++ranges;
+        if (comparison.has_value() && (IsOfRange(comparison) || IsByOrder(comparison))) value_bytes += kValueBytesMax;
+      },
+      [&](const v1::Command& operation) {
+        if (operation.has_range() || operation.has_delete_range()) ++ranges;
+        if (operation.has_append()) value_bytes += WorkOf(operation.append());
+      });
+  const size_t of_ranges = ranges == 0 ? 0 : WorkOfRange(txn.keys_max()) + ranges * kSeekWork;
+  return std::min(kWorkMax, of_ranges + std::min(value_bytes, LimitOf(txn.bytes_max(), kBudgetBytes)));
 }
 
 // Calls `visit` with the number and the bytes of each field that has a length, until it returns false.
@@ -62,11 +86,61 @@ void AddAppend(std::string_view bytes, Needs& needs) {
   needs.work += WorkOf(append);
 }
 
+RangeLookup LookupOf(const v1::DeleteRangeOperation& del) {
+  return {.range = RangeOf(del), .keys_max = LimitOf(del.keys_max(), kBudgetKeys)};
+}
+
 void AddDeleteRange(std::string_view bytes, Needs& needs) {
   v1::DeleteRangeOperation del;
   if (!del.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return;
-  needs.ranges.push_back({.range = RangeOf(del), .keys_max = LimitOf(del.keys_max(), kBudgetKeys)});
-  needs.work += WorkOf(del);
+  needs.ranges.push_back(LookupOf(del));
+  needs.work += WorkOfRange(del.keys_max());
+}
+
+void AddComparison(const v1::Comparison& comparison, Needs& needs) {
+  if (IsOfRange(comparison)) {
+    needs.ranges.push_back({.range = RangeOf(comparison),
+                            .keys_max = comparison.has_exists() ? 0 : kBudgetKeys,
+                            .reads_values = comparison.has_value()});
+  } else if (!comparison.has_value()) {
+    needs.keys.push_back({.key = comparison.key()});
+  } else if (IsByOrder(comparison)) {
+    needs.keys.push_back({.key = comparison.key(), .value_bytes_end = kValueBytesMax + 1});
+  } else {
+    const size_t size = comparison.value().size();
+    needs.keys.push_back({.key = comparison.key(), .value_bytes_first = size, .value_bytes_end = size + 1});
+  }
+}
+
+void AddOperation(const v1::Command& operation, Needs& needs) {
+  if (const std::string* const key = KeyWrittenBy(operation)) {
+    Lookup lookup{.key = *key};
+    if (operation.has_counter()) lookup.value_bytes_end = kNumberBytesMax + 1;
+    if (operation.has_append()) lookup.value_bytes_end = WorkOf(operation.append());
+    needs.keys.push_back(lookup);
+  } else if (operation.has_get()) {
+    needs.keys.push_back({.key = operation.get().key()});
+  } else if (operation.has_range()) {
+    const v1::RangeOperation& range = operation.range();
+    needs.ranges.push_back({.range = RangeOf(range), .keys_max = StopsAtLimit(range) ? range.limit() : kBudgetKeys});
+  } else if (operation.has_delete_range()) {
+    needs.ranges.push_back(LookupOf(operation.delete_range()));
+  }
+}
+
+void AddTransaction(std::string_view bytes, Needs& needs) {
+  v1::TransactionOperation& txn = needs.transactions.emplace_front();
+  if (!txn.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return;
+  const size_t first = needs.ranges.size();
+  VisitParts(
+      txn, [&](const v1::Comparison& comparison) { AddComparison(comparison, needs); },
+      [&](const v1::Command& operation) { AddOperation(operation, needs); });
+  const size_t parts = std::max(needs.ranges.size() - first, kBudgetsAhead);
+  for (RangeLookup& lookup : std::span(needs.ranges).subspan(first)) {
+    lookup.keys_max = std::min(lookup.keys_max, LimitOf(txn.keys_max(), kBudgetKeys) * kBudgetsAhead / parts);
+    lookup.bytes_max = LimitOf(txn.bytes_max(), kBudgetBytes) * kBudgetsAhead / parts;
+  }
+  needs.work += WorkOf(txn);
 }
 
 void AddField(int number, std::string_view bytes, Needs& needs) {
@@ -85,6 +159,8 @@ void AddField(int number, std::string_view bytes, Needs& needs) {
       return AddAppend(bytes, needs);
     case v1::Command::kDeleteRangeFieldNumber:
       return AddDeleteRange(bytes, needs);
+    case v1::Command::kTxnFieldNumber:
+      return AddTransaction(bytes, needs);
     default:
       return;
   }
@@ -94,7 +170,8 @@ void AddField(int number, std::string_view bytes, Needs& needs) {
 
 size_t WorkOf(const v1::Command& command) {
   if (command.has_append()) return WorkOf(command.append());
-  return command.has_delete_range() ? WorkOf(command.delete_range()) : 0;
+  if (command.has_txn()) return WorkOf(command.txn());
+  return command.has_delete_range() ? WorkOfRange(command.delete_range().keys_max()) : 0;
 }
 
 void Needs::Add(std::string_view command) {

@@ -37,6 +37,8 @@ constexpr std::array kNames = {
     std::pair{PlantedBug::kFetchedAgain, "fetched-again"},
     std::pair{PlantedBug::kRangeMissesBatch, "range-misses-batch"},
     std::pair{PlantedBug::kGuardAcceptsAnyHolder, "guard-accepts-any-holder"},
+    std::pair{PlantedBug::kCompareSeesOwnWrites, "compare-sees-own-writes"},
+    std::pair{PlantedBug::kRefusalKeepsWrites, "refusal-keeps-writes"},
 };
 
 }  // namespace

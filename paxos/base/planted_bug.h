@@ -38,6 +38,8 @@ enum class PlantedBug {
   kRefusedValueIsProof,       // Any other value than the one known to be chosen halts a node.
   kRangeMissesBatch,          // A range that is deleted lacks what its batch has written before.
   kGuardAcceptsAnyHolder,     // A guard holds as long as its key exists, whoever has created it.
+  kCompareSeesOwnWrites,      // The compares of a nested transaction see the writes before it.
+  kRefusalKeepsWrites,        // A transaction that is refused keeps what it has written so far.
 };
 
 #ifdef DECREE_PLANTED_BUGS

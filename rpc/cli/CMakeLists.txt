@@ -17,6 +17,11 @@ add_library(decree_cli STATIC
   progress.cc
   ranges.cc
   status.cc
+  txn/format.cc
+  txn/results.cc
+  txn/statements.cc
+  txn/txn.cc
+  txn/words.cc
   upgrade.cc
   writes.cc
 )

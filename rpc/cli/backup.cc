@@ -34,7 +34,7 @@ std::vector<size_t> NodesToRead(Client& client) {
   return nodes;
 }
 
-decree::Status ReadAll(Client& client, size_t node, BackupFileWriter& writer, v1::BackupHead& head) {
+Status ReadAll(Client& client, size_t node, BackupFileWriter& writer, v1::BackupHead& head) {
   v1::ReadBackupRequest request;
   std::unique_ptr<Progress> progress;
   for (bool is_last = false; !is_last;) {
@@ -58,7 +58,7 @@ decree::Status ReadAll(Client& client, size_t node, BackupFileWriter& writer, v1
 }
 
 StatusOr<v1::BackupHead> ReadAnyNode(Client& client, BackupFileWriter& writer) {
-  decree::Status error = absl::UnavailableError(
+  Status error = absl::UnavailableError(
       "no node answers that could be read. If most are lost for good, `decreed backup` reads the data directory of one "
       "that is left");
   const auto limit = std::chrono::steady_clock::now() + kPatience;
@@ -66,7 +66,7 @@ StatusOr<v1::BackupHead> ReadAnyNode(Client& client, BackupFileWriter& writer) {
     bool is_one_busy = false;
     for (const size_t node : NodesToRead(client)) {
       v1::BackupHead head;
-      const decree::Status status = ReadAll(client, node, writer, head);
+      const Status status = ReadAll(client, node, writer, head);
       if (status.ok()) return head;
       if (writer.has_failed()) return status;
       error = status;

@@ -14,6 +14,7 @@
 #include "kv/limits.h"
 #include "rpc/cli/json_output.h"
 #include "rpc/cli/line_format.h"
+#include "rpc/cli/txn/results.h"
 
 namespace decree::rpc::cli {
 namespace {
@@ -96,6 +97,7 @@ std::vector<std::string> LeadersAddress(Client& client) {
 void AddReason(const v1::ErrorDetail& detail, json& object) {
   if (detail.reason() == v1::ErrorDetail::REASON_UNSPECIFIED) return;
   object["reason"] = v1::ErrorDetail::Reason_Name(detail.reason());
+  if (detail.refused_operation() != 0) object["operation"] = detail.refused_operation();
   if (detail.reason() == v1::ErrorDetail::REASON_OUT_OF_BOUNDS) object["current"] = detail.current_number();
   if (detail.reason() == v1::ErrorDetail::REASON_GUARD)
     object["create_revision"] = detail.guard_key().create_revision();
@@ -115,11 +117,11 @@ StatusOr<std::string> ReadValue(const std::string& argument) {
 }
 
 // std::cin does not distinguish an error from the end of its input.
-decree::Status CheckStandardInput() {
+Status CheckStandardInput() {
   return std::ferror(stdin) == 0 ? OkStatus() : absl::UnavailableError("standard input cannot be read");
 }
 
-int Fail(const Output& output, const decree::Status& status) {
+int Fail(const Output& output, const Status& status) {
   const v1::ErrorDetail detail = ErrorDetailOf(status);
   if (output.json) {
     json object{{"error", std::string(status.message())},
@@ -181,6 +183,7 @@ int Outcome(Client& client, const Output& output, uint64_t session, uint64_t num
       if (answer.has_old_number()) object["answer"]["old"] = answer.old_number();
       if (answer.has_new_number()) object["answer"]["new"] = answer.new_number();
       if (answer.deleted() > 0) object["answer"]["deleted"] = answer.deleted();
+      if (answer.has_txn()) object["answer"].update(ToJson(answer.txn()));
       if (answer.has_previous()) object["answer"]["previous"] = ToJson(answer.previous());
       if (answer.previous_omitted()) object["answer"]["previous_omitted"] = true;
     }
@@ -189,8 +192,12 @@ int Outcome(Client& client, const Output& output, uint64_t session, uint64_t num
   } else {
     std::cout << text.what << response->refusal();
     if (response->has_answer()) {
-      std::cout << ": revision " << answer.revision() << ", " << (answer.changed() ? "changed" : "nothing changed")
-                << ", version " << answer.version();
+      std::cout << ": revision " << answer.revision() << ", " << (answer.changed() ? "changed" : "nothing changed");
+      if (answer.has_txn()) {
+        std::cout << (answer.txn().succeeded() ? ", its compares held" : ", its compares did not hold");
+      } else {
+        std::cout << ", version " << answer.version();
+      }
     }
     std::cout << '\n';
   }

@@ -29,7 +29,7 @@ struct Output {
 // The value that an argument stands for; "-" means all of standard input.
 StatusOr<std::string> ReadValue(const std::string& argument);
 // An error if standard input ended because it could not be read.
-decree::Status CheckStandardInput();
+Status CheckStandardInput();
 
 // Prints the bare value of a single key, or a line for each of several, as `import` takes them (line_format.h).
 int Get(Client& client, const Output& output, const std::vector<std::string>& keys, v1::ReadMode read);
@@ -43,6 +43,6 @@ int TransferLeadership(Client& client, const Output& output, uint32_t heir);
 // Prints exactly these bytes. On a terminal a line end follows, so that the prompt stands on its own line.
 void PrintValue(const std::string& value);
 // Prints the error and returns its exit code.
-int Fail(const Output& output, const decree::Status& status);
+int Fail(const Output& output, const Status& status);
 
 }  // namespace decree::rpc::cli

@@ -18,7 +18,7 @@ namespace {
 
 // What the first node that answers says of itself.
 StatusOr<v1::NodeStatusResponse> AnyNode(Client& client) {
-  decree::Status error;
+  Status error;
   for (size_t endpoint = 0; endpoint < client.options().endpoints.size(); ++endpoint) {
     StatusOr<v1::NodeStatusResponse> status = client.NodeStatus(endpoint);
     if (status.ok()) return status;
@@ -37,7 +37,7 @@ class Exporter {
     range_.set_read(request.read);
   }
 
-  decree::Status Run() {
+  Status Run() {
     ASSIGN_OR_RETURN(const v1::NodeStatusResponse node, AnyNode(client_));
     header_.cluster = node.cluster();
     header_.cluster_id = node.cluster_id();
@@ -53,7 +53,7 @@ class Exporter {
   bool has_begun() const { return header_.revision != 0; }
 
  private:
-  decree::Status TakeUpWhatIsLeft() {
+  Status TakeUpWhatIsLeft() {
     if (!request_.is_resumed || !HasPart(request_.file)) return OkStatus();
     const std::string path = PartPath(request_.file);
     ASSIGN_OR_RETURN(const std::optional<PartialExport> left, ReadPartialExport(path));
@@ -78,7 +78,7 @@ class Exporter {
     return OkStatus();
   }
 
-  decree::Status WritePages() {
+  Status WritePages() {
     RangeReader reader(client_, std::move(range_));
     while (true) {
       ASSIGN_OR_RETURN(const std::optional<v1::RangeResponse> page, reader.Next());
@@ -90,7 +90,7 @@ class Exporter {
 
   // Whether the page goes on with what is exported already. What was taken up is read from its last key on, which must
   // be there as it was.
-  decree::Status CheckSame(const v1::RangeResponse& page) {
+  Status CheckSame(const v1::RangeResponse& page) {
     const uint64_t epoch = page.header().store_epoch();
     const bool is_the_last_there =
         last_line_.empty() || (page.kvs_size() > 0 && MakeLine(page.kvs(0).key(), page.kvs(0).value()) == last_line_);
@@ -103,7 +103,7 @@ class Exporter {
                                      "); what was exported is of no use any more; begin anew"));
   }
 
-  decree::Status WritePage(const v1::RangeResponse& page) {
+  Status WritePage(const v1::RangeResponse& page) {
     const bool is_last = page.next().empty();
     std::string lines;
     if (!has_begun()) {
@@ -139,7 +139,7 @@ class Exporter {
 
 int Export(Client& client, const Output& output, const ExportRequest& request) {
   Exporter exporter(client, request);
-  if (const decree::Status status = exporter.Run(); !status.ok()) {
+  if (const Status status = exporter.Run(); !status.ok()) {
     // Others write faster than this reads.
     const bool is_too_late = exporter.has_begun() && absl::IsOutOfRange(status);
     const bool can_go_on = exporter.has_begun() && HasPart(request.file) && !absl::IsAborted(status) && !is_too_late;

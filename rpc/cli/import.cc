@@ -40,8 +40,8 @@ class Importer {
         reader_(in),
         progress_("lines", request.bytes_total) {}
 
-  decree::Status Run() {
-    const decree::Status status = PutLines();
+  Status Run() {
+    const Status status = PutLines();
     flight_.WaitForAll();
     progress_.Update(reader_.line() - 1, reader_.bytes(), true);
     const uint64_t failed = flight_.failed();
@@ -56,7 +56,7 @@ class Importer {
 
  private:
   // Stops at the first line that cannot be put.
-  decree::Status PutLines() {
+  Status PutLines() {
     while (true) {
       auto key_and_value = reader_.Next();
       // Check this first: an interrupted read looks like the end of the file or of a line.
@@ -69,7 +69,7 @@ class Importer {
     }
   }
 
-  decree::Status CheckUnchanged() const {
+  Status CheckUnchanged() const {
     if (reader_.bytes() == bytes_checked_.value_or(reader_.bytes())) return OkStatus();
     return absl::AbortedError("the file has changed since it was checked, and may have been read in part");
   }
@@ -111,7 +111,7 @@ int Import(Client& client, const Output& output, std::istream& in, const ImportR
     bytes_checked = *checked;
   }
   Importer importer(client, in, request, bytes_checked);
-  if (const decree::Status status = importer.Run(); !status.ok()) {
+  if (const Status status = importer.Run(); !status.ok()) {
     Fail(output, Reworded(status, StrCat(status.message(), " (imported ", CountText(importer.done()),
                                          "; the same command with --from-line ", importer.next_line(), " goes on)")));
     return InterruptedBy() == 0 ? kFailed : kInterrupted + InterruptedBy();

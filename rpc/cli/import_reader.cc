@@ -68,7 +68,7 @@ void ImportReader::ReadRemark(const std::string& text) {
   if (const auto keys = ParseEndLine(text); keys.has_value()) keys_at_end_ = keys;
 }
 
-decree::Status ImportReader::CheckComplete() const {
+Status ImportReader::CheckComplete() const {
   if (!has_header_ || keys_at_end_ == keys_) return OkStatus();
   return absl::DataLossError(keys_at_end_.has_value()
                                  ? StrCat("this export had ", *keys_at_end_, " keys, and the file has ", keys_)

@@ -65,6 +65,18 @@ int PrintCount(Client& client, const Output& output, v1::RangeRequest range) {
   return kDone;
 }
 
+void PrintChange(const Output& output, const v1::KeyValue& change) {
+  const bool is_deletion = change.version() == 0;
+  if (!output.json) {
+    std::cout << change.mod_revision() << (is_deletion ? "\tdel" : "\tput\t" + Escape(change.value())) << '\n';
+    return;
+  }
+  nlohmann::json object = is_deletion ? nlohmann::json{{"mod_revision", change.mod_revision()}} : ToJson(change);
+  SetBytes(object, "key", change.key());
+  object["deleted"] = is_deletion;
+  PrintJson(std::cout, object);
+}
+
 // ---- Deleting ----
 
 v1::RangeRequest CountRequestFor(const v1::DeleteRangeRequest& del, uint32_t limit) {
@@ -104,7 +116,7 @@ class Deletion {
     if (part_.first().empty()) part_.set_first(std::string(1, '\0'));
   }
 
-  decree::Status Run() {
+  Status Run() {
     while (InterruptedBy() == 0) {
       const StatusOr<v1::DeleteRangeResponse> response = client_.DeleteRange(part_);
       if (!response.ok()) {
@@ -125,7 +137,7 @@ class Deletion {
 
  private:
   // Lets the part end where the budget does, if that is what the error is about.
-  decree::Status Shorten(const decree::Status& error) {
+  Status Shorten(const Status& error) {
     const v1::ErrorDetail detail = ErrorDetailOf(error);
     if (detail.reason() != v1::ErrorDetail::REASON_OVER_BUDGET) return error;
     // If it was shortened before, somebody writes to it: leave room for that.
@@ -175,6 +187,23 @@ int List(Client& client, const Output& output, v1::RangeRequest range) {
   return kDone;
 }
 
+int History(Client& client, const Output& output, v1::HistoryRequest request) {
+  for (bool is_first = true; std::cout.good(); is_first = false) {
+    const StatusOr<v1::HistoryResponse> page = client.History(request);
+    if (!page.ok()) return Fail(output, page.status());
+    if (is_first && page->changes().empty()) {
+      std::cerr << "decree: no such key, from revision " << page->oldest_revision() << " on\n";
+      return kNoSuchKey;
+    }
+    for (const v1::KeyValue& change : page->changes()) PrintChange(output, change);
+    const auto count = static_cast<uint32_t>(page->changes_size());
+    if (page->next() == 0 || count == request.limit()) break;
+    if (request.limit() != 0) request.set_limit(request.limit() - count);
+    request.set_revision(page->next());
+  }
+  return kDone;
+}
+
 int DeleteRange(Client& client, const Output& output, v1::DeleteRangeRequest request, bool is_sure) {
   if (is_sure) StopOnSignals();
   const StatusOr<Count> seen = is_sure ? CountKeys(client, CountRequestFor(request, 1)) : Confirm(client, request);
@@ -182,7 +211,7 @@ int DeleteRange(Client& client, const Output& output, v1::DeleteRangeRequest req
   if (!is_sure) StopOnSignals();
   request.set_max_create_revision(seen->revision);
   Deletion deletion(client, output, std::move(request));
-  if (const decree::Status error = deletion.Run(); !error.ok()) {
+  if (const Status error = deletion.Run(); !error.ok()) {
     const int code =
         Fail(output, Reworded(error, StrCat(error.message(), " (deleted ", CountText(deletion.deleted()), ")")));
     return InterruptedBy() == 0 ? code : kInterrupted + InterruptedBy();

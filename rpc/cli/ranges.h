@@ -12,5 +12,7 @@ int List(Client& client, const Output& output, v1::RangeRequest range);
 
 // Deletes the keys that the range has now: at once, or else in parts. Asks on the terminal first, unless `is_sure`.
 int DeleteRange(Client& client, const Output& output, v1::DeleteRangeRequest request, bool is_sure);
+// Prints the changes of a key, newest first: all pages, up to the request's limit.
+int History(Client& client, const Output& output, v1::HistoryRequest request);
 
 }  // namespace decree::rpc::cli

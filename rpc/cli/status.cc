@@ -234,7 +234,7 @@ void PrintAsJson(const std::vector<NodeAnswer>& answers) {
 
 }  // namespace
 
-int Status(Client& client, const Output& output, std::optional<Duration> watch) {
+int ShowStatus(Client& client, const Output& output, std::optional<Duration> watch) {
   while (true) {
     const std::vector<NodeAnswer> answers = AskAll(client);
     // Clears the screen and moves the cursor to its top.

@@ -12,6 +12,6 @@ namespace decree::rpc::cli {
 // Asks all endpoints at once; a node that does not answer has a row with the reason. Problems that the nodes report, or
 // that the cluster has as a whole, are printed below the table. With `watch`, repeats this after each such pause until
 // the program is ended. Otherwise returns what `ExitCodeOf` says of the cluster's health.
-int Status(Client& client, const Output& output, std::optional<Duration> watch);
+int ShowStatus(Client& client, const Output& output, std::optional<Duration> watch);
 
 }  // namespace decree::rpc::cli

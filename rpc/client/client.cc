@@ -6,6 +6,7 @@
 
 #include <glog/logging.h>
 
+#include "kv/transaction_shape.h"
 #include "rpc/client/client_core.h"
 #include "rpc/client/methods.h"
 #include "rpc/host_port.h"
@@ -83,6 +84,11 @@ void Client::Range(v1::RangeRequest request, Callback<v1::RangeResponse> done) {
   core_->Start<RangeMethod>(kind, std::move(request), std::move(done));
 }
 
+void Client::History(v1::HistoryRequest request, Callback<v1::HistoryResponse> done) {
+  const Kind kind = KindOf(request.read());
+  core_->Start<HistoryMethod>(kind, std::move(request), std::move(done));
+}
+
 void Client::Delete(v1::DeleteRequest request, Callback<v1::DeleteResponse> done) {
   core_->Start<DeleteMethod>(Kind::kWrite, std::move(request), std::move(done));
 }
@@ -117,6 +123,11 @@ void Client::Min(v1::MinRequest request, Callback<v1::CounterResponse> done) {
 
 void Client::Append(v1::AppendRequest request, Callback<v1::AppendResponse> done) {
   core_->Start<AppendMethod>(Kind::kWrite, std::move(request), std::move(done));
+}
+
+void Client::Txn(v1::TxnRequest request, Callback<v1::TxnResponse> done) {
+  const Kind kind = kv::IsReadOnly(request) ? KindOf(request.read()) : Kind::kWrite;
+  core_->Start<TxnMethod>(kind, std::move(request), std::move(done));
 }
 
 void Client::Compact(uint64_t revision, Callback<v1::CompactResponse> done) {
@@ -183,6 +194,10 @@ StatusOr<v1::RangeResponse> Client::Range(v1::RangeRequest request) {
       *core_, [&](Callback<v1::RangeResponse> done) { Range(std::move(request), std::move(done)); });
 }
 
+StatusOr<v1::HistoryResponse> Client::History(v1::HistoryRequest request) {
+  return Await<v1::HistoryResponse>(*core_, [&](auto done) { History(std::move(request), std::move(done)); });
+}
+
 StatusOr<v1::DeleteResponse> Client::Delete(v1::DeleteRequest request) {
   return Await<v1::DeleteResponse>(*core_, [&](auto done) { Delete(std::move(request), std::move(done)); });
 }
@@ -225,6 +240,10 @@ StatusOr<v1::CounterResponse> Client::Min(v1::MinRequest request) {
 
 StatusOr<v1::AppendResponse> Client::Append(v1::AppendRequest request) {
   return Await<v1::AppendResponse>(*core_, [&](auto done) { Append(std::move(request), std::move(done)); });
+}
+
+StatusOr<v1::TxnResponse> Client::Txn(v1::TxnRequest request) {
+  return Await<v1::TxnResponse>(*core_, [&](auto done) { Txn(std::move(request), std::move(done)); });
 }
 
 StatusOr<v1::CompactResponse> Client::Compact(uint64_t revision) {

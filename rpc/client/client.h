@@ -96,6 +96,8 @@ class Client {
   void Get(v1::GetRequest request, Callback<v1::GetResponse> done);
   // Reads one page. `ContinueAfter` (rpc/range_pages.h) makes the request for the next; `RangeReader` reads all.
   void Range(v1::RangeRequest request, Callback<v1::RangeResponse> done);
+  // Reads one page. Its `next` is the `revision` of the request for the following one.
+  void History(v1::HistoryRequest request, Callback<v1::HistoryResponse> done);
   void Delete(v1::DeleteRequest request, Callback<v1::DeleteResponse> done);
   void CompareAndSwap(v1::CompareAndSwapRequest request, Callback<v1::CompareAndSwapResponse> done);
   void CompareAndDelete(v1::CompareAndDeleteRequest request, Callback<v1::CompareAndDeleteResponse> done);
@@ -105,6 +107,8 @@ class Client {
   void Max(v1::MaxRequest request, Callback<v1::CounterResponse> done);
   void Min(v1::MinRequest request, Callback<v1::CounterResponse> done);
   void Append(v1::AppendRequest request, Callback<v1::AppendResponse> done);
+  // Compares that do not hold are no error: see `succeeded`. Records may be missing: see `records_omitted`.
+  void Txn(v1::TxnRequest request, Callback<v1::TxnResponse> done);
   // Lets go of all revisions below this one; 0 means the newest that there is.
   void Compact(uint64_t revision, Callback<v1::CompactResponse> done);
   // Finds out what became of a write that failed. With `settle`, a write that was not carried out yet never will be.
@@ -128,6 +132,7 @@ class Client {
   StatusOr<v1::GetResponse> Get(std::string key);
   StatusOr<v1::GetResponse> Get(std::string key, v1::ReadMode read);
   StatusOr<v1::RangeResponse> Range(v1::RangeRequest request);
+  StatusOr<v1::HistoryResponse> History(v1::HistoryRequest request);
   StatusOr<v1::DeleteResponse> Delete(v1::DeleteRequest request);
   StatusOr<v1::DeleteResponse> Delete(std::string key);
   StatusOr<v1::CompareAndSwapResponse> CompareAndSwap(v1::CompareAndSwapRequest request);
@@ -138,6 +143,7 @@ class Client {
   StatusOr<v1::CounterResponse> Max(v1::MaxRequest request);
   StatusOr<v1::CounterResponse> Min(v1::MinRequest request);
   StatusOr<v1::AppendResponse> Append(v1::AppendRequest request);
+  StatusOr<v1::TxnResponse> Txn(v1::TxnRequest request);
   StatusOr<v1::CompactResponse> Compact(uint64_t revision);
   StatusOr<v1::OutcomeResponse> Outcome(uint64_t session, uint64_t number, bool settle);
   StatusOr<v1::TransferLeadershipResponse> TransferLeadership(uint32_t heir);

@@ -13,6 +13,7 @@
 
 #include "decree/v1/admin.grpc.pb.h"
 #include "decree/v1/kv.grpc.pb.h"
+#include "kv/transaction_shape.h"
 #include "rpc/client/operation.h"
 #include "rpc/client/pipeline.h"
 #include "rpc/loop/event.h"
@@ -67,6 +68,12 @@ struct MinMethod : Method<&v1::KV::Stub::PrepareAsyncMin> {
 };
 struct AppendMethod : Method<&v1::KV::Stub::PrepareAsyncAppend> {
   static constexpr char kName[] = "append";
+};
+struct TxnMethod : Method<&v1::KV::Stub::PrepareAsyncTxn> {
+  static constexpr char kName[] = "transaction";
+};
+struct HistoryMethod : Method<&v1::KV::Stub::PrepareAsyncHistory> {
+  static constexpr char kName[] = "history";
 };
 struct GetMethod : Method<&v1::KV::Stub::PrepareAsyncGet> {
   static constexpr char kName[] = "get";
@@ -131,6 +138,8 @@ inline bool SuitsPipeline(const v1::RangeRequest& request) {
   newer.clear_limit();
   return newer.ByteSizeLong() > 0;
 }
+// One that is far too large would end its pipeline, and with it the requests of others.
+inline bool SuitsPipeline(const v1::TxnRequest& request) { return kv::CheckShape(request).ok(); }
 template <typename Request>
 bool SuitsPipeline(const Request&) {
   return true;

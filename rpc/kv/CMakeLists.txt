@@ -7,9 +7,10 @@ add_library(decree_rpc_kv STATIC
   kv_service.cc
   leadership.cc
   pipeline_service.cc
-  ranges.cc
   reader.cc
   request_batch.cc
+  scans.cc
+  transactions.cc
   waiting_room.cc
   writer.cc
 )

@@ -1,7 +1,11 @@
 #include "rpc/kv/answers.h"
 
+#include <algorithm>
+#include <span>
 #include <string>
 #include <utility>
+
+#include "kv/result.h"
 
 namespace decree::rpc {
 namespace {
@@ -26,6 +30,7 @@ void FillEnd(const v1::CommandResult& result, v1::OutcomeResponse& response) {
     answer.set_version(result.version());
     answer.set_deleted(result.range().keys());
     if (result.has_numbers()) FillNumbers(result, answer);
+    if (result.has_txn()) FillResponse(result, *answer.mutable_txn());
   } else if (result.refusal() == v1::CommandResult::REFUSAL_SETTLED) {
     response.set_state(v1::OutcomeResponse::STATE_SETTLED);
   } else {
@@ -33,6 +38,78 @@ void FillEnd(const v1::CommandResult& result, v1::OutcomeResponse& response) {
     response.set_refusal(RefusalOf(result).text);
   }
 }
+
+// ---- Transactions ----
+
+using Step = v1::TransactionResult::Step;
+
+void FillStep(const Step& step, v1::TxnResult& told) {
+  const v1::CommandResult& result = step.result();
+  switch (step.operation()) {
+    case v1::Command::kPut:
+      return FillResponse(result, *told.mutable_put());
+    case v1::Command::kDelete:
+      return FillResponse(result, *told.mutable_delete_());
+    case v1::Command::kDeleteRange:
+      return FillResponse(result, *told.mutable_delete_range());
+    case v1::Command::kCompareAndSwap:
+      return FillResponse(result, *told.mutable_put_if_absent());
+    case v1::Command::kCounter:
+      return FillResponse(result, *told.mutable_counter());
+    case v1::Command::kAppend:
+      return FillResponse(result, *told.mutable_append());
+    case v1::Command::kGet:
+      return told.mutable_get()->set_found(result.found());
+    case v1::Command::kRange:
+      told.mutable_range()->set_count(result.listing().count());
+      return told.mutable_range()->set_next(result.listing().next());
+    case v1::Command::kTxn:
+      return FillResponse(result, *told.mutable_txn());
+    default:
+      return;
+  }
+}
+
+// Where the next record of a step goes; null if it tells none.
+v1::KeyValue* NextRecordOf(v1::TxnResult& told) {
+  switch (told.result_case()) {
+    case v1::TxnResult::kPut:
+      return told.mutable_put()->mutable_previous();
+    case v1::TxnResult::kDelete:
+      return told.mutable_delete_()->mutable_previous();
+    case v1::TxnResult::kDeleteRange:
+      return told.mutable_delete_range()->add_previous();
+    case v1::TxnResult::kPutIfAbsent:
+      return told.mutable_put_if_absent()->mutable_current();
+    case v1::TxnResult::kCounter:
+      return told.mutable_counter()->mutable_previous();
+    case v1::TxnResult::kAppend:
+      return told.mutable_append()->mutable_previous();
+    case v1::TxnResult::kGet:
+      return told.mutable_get()->mutable_kv();
+    case v1::TxnResult::kRange:
+      return told.mutable_range()->add_kvs();
+    default:
+      return nullptr;
+  }
+}
+
+// Gives each step its records, from the front of those that are `left`.
+void HandOut(const v1::TransactionResult& txn, std::span<v1::KeyValue>& left, v1::TxnResponse& response) {
+  for (int i = 0; i < txn.steps_size(); ++i) {
+    const Step& step = txn.steps(i);
+    v1::TxnResult& told = *response.mutable_results(i);
+    if (told.has_txn()) HandOut(step.result().txn(), left, *told.mutable_txn());
+    const std::span<v1::KeyValue> own = left.first(std::min<size_t>(step.records(), left.size()));
+    left = left.subspan(own.size());
+    for (v1::KeyValue& record : own) {
+      if (step.result().listing().keys_only()) std::string().swap(*record.mutable_value());
+      if (v1::KeyValue* const place = NextRecordOf(told)) *place = std::move(record);
+    }
+  }
+}
+
+// ---- Refusals ----
 
 Failure SessionRefusal(StatusCode code, std::string text, v1::ErrorDetail::Reason reason) {
   Failure failure = NotExecuted(code, std::move(text));
@@ -49,8 +126,10 @@ Failure LostInSession(std::string text, v1::ErrorDetail::Reason reason) {
 
 // The error for a write that has found the keys other than it requires.
 Failure Unmet(v1::ErrorDetail::Reason reason, std::string text, const v1::CommandResult& result) {
+  if (result.refused_operation() != 0) text = StrCat("operation ", result.refused_operation(), ": ", text);
   Failure failure = NotExecuted(StatusCode::FAILED_PRECONDITION, std::move(text));
   failure.detail.set_reason(reason);
+  failure.detail.set_refused_operation(result.refused_operation());
   failure.detail.set_current_number(result.numbers().before());
   failure.detail.set_keys_within_budget(result.range().keys());
   if (result.has_guard_key()) {
@@ -111,6 +190,11 @@ void FillResponse(const v1::CommandResult& result, v1::AppendResponse& response)
   response.set_version(result.version());
 }
 
+void FillResponse(const v1::CommandResult& result, v1::TxnResponse& response) {
+  response.set_succeeded(result.txn().succeeded());
+  for (const Step& step : result.txn().steps()) FillStep(step, *response.add_results());
+}
+
 void FillResponse(const v1::CommandResult& result, v1::CompactResponse& response) {
   response.set_oldest_revision(result.oldest_revision());
 }
@@ -137,6 +221,25 @@ void FillResponse(kv::RequestFate fate, const v1::CommandResult& result, v1::Out
   }
 }
 
+void TellRecords(const v1::CommandResult&, Records records, v1::DeleteRangeResponse& response) {
+  if (!records.has_value()) return response.set_previous_omitted(true);
+  for (v1::KeyValue& record : *records) *response.add_previous() = std::move(record);
+}
+
+void TellRecords(const v1::CommandResult& result, Records records, v1::TxnResponse& response) {
+  if (!records.has_value()) return response.set_records_omitted(true);
+  std::span<v1::KeyValue> left(*records);
+  HandOut(result.txn(), left, response);
+}
+
+void TellRecords(const v1::CommandResult& result, Records records, v1::OutcomeResponse& response) {
+  const v1::CommandResult& telling = kv::Telling(result);
+  v1::RequestAnswer& answer = *response.mutable_answer();
+  if (answer.has_txn()) return TellRecords(telling, std::move(records), *answer.mutable_txn());
+  if (!records.has_value() || !telling.has_range()) return TellRecords(telling, std::move(records), answer);
+  for (v1::KeyValue& record : *records) *answer.add_deleted_kvs() = std::move(record);
+}
+
 Failure NoRoomForRead() { return Overloaded(StrCat(kNoRoomForAnswer, kNotServed)); }
 
 Failure RefusalOf(const v1::CommandResult& result) {
@@ -158,6 +261,11 @@ Failure RefusalOf(const v1::CommandResult& result) {
       return Unmet(Detail::REASON_OVER_BUDGET,
                    StrCat("only the first ", result.range().keys(),
                           " keys of the range are within the budget of keys and bytes; delete it in parts"),
+                   result);
+    case v1::CommandResult::REFUSAL_TRANSACTION_OVER_BUDGET:
+      return Unmet(Detail::REASON_OVER_BUDGET,
+                   "the transaction would meet more keys or bytes than its budget, which is 10,000 keys and 1 MiB "
+                   "unless it asks for less; narrow its ranges, or split it",
                    result);
     case v1::CommandResult::REFUSAL_LIMIT:
       return NotExecuted(StatusCode::INVALID_ARGUMENT, "a key or value is over the limit of the store");

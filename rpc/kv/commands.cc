@@ -6,6 +6,7 @@
 #include "kv/key_range.h"
 #include "kv/sessions/sessions.h"
 #include "paxos/core/protocol/feature_level.h"
+#include "rpc/kv/transactions.h"
 
 namespace decree::rpc {
 namespace {
@@ -58,11 +59,6 @@ Status CheckSessionNumber(const v1::Command& command) {
 Status CheckNamesRequest(uint64_t session, uint64_t number) {
   if (session != 0 && number != 0) return OkStatus();
   return absl::InvalidArgumentError("session and number of the request in question must be given");
-}
-
-Status CheckReadMode(v1::ReadMode read) {
-  if (v1::ReadMode_IsValid(read)) return OkStatus();
-  return absl::InvalidArgumentError(StrCat("read mode ", static_cast<int>(read), " is not known to this version"));
 }
 
 Status CheckOrder(const v1::RangeRequest& request) {
@@ -172,6 +168,17 @@ v1::Command MakeCommand(v1::AppendRequest& request) {
   return command;
 }
 
+v1::Command MakeCommand(v1::TxnRequest& request) {
+  v1::Command command = CommandFor(request.header());
+  MoveTransaction(request, *command.mutable_txn());
+  // Clearing it would keep its memory.
+  v1::TxnRequest rest;
+  rest.set_allocated_header(request.release_header());
+  rest.set_read(request.read());
+  request.Swap(&rest);
+  return command;
+}
+
 v1::Command MakeCommand(v1::CompactRequest& request) {
   v1::Command command = UnnumberedCommandFor(request.header());
   command.mutable_compact()->set_revision(request.revision());
@@ -198,6 +205,7 @@ v1::Command MakeCommand(v1::OutcomeRequest& request) {
 }
 
 uint32_t LevelOf(const v1::Command& command) {
+  if (command.has_txn()) return paxos::kTransactionsLevel;
   const bool is_of_first = !command.has_guard() && command.operation_case() <= v1::Command::kCompact;
   return is_of_first ? paxos::FeatureLevel().number : paxos::kGuardsLevel;
 }
@@ -226,6 +234,11 @@ Status Check(const v1::Command& command) {
 
 // ---- Reads ----
 
+Status CheckReadMode(v1::ReadMode read) {
+  if (v1::ReadMode_IsValid(read)) return OkStatus();
+  return absl::InvalidArgumentError(StrCat("read mode ", static_cast<int>(read), " is not known to this version"));
+}
+
 Status Check(const v1::GetRequest& request) {
   RETURN_IF_ERROR(CheckReadMode(request.read()));
   return kv::CheckKey(request.key());
@@ -235,6 +248,11 @@ Status Check(const v1::RangeRequest& request) {
   RETURN_IF_ERROR(CheckReadMode(request.read()));
   RETURN_IF_ERROR(CheckOrder(request));
   return kv::CheckRangeOf(request);
+}
+
+Status Check(const v1::HistoryRequest& request) {
+  RETURN_IF_ERROR(CheckReadMode(request.read()));
+  return kv::CheckKey(request.key());
 }
 
 Status Check(const v1::OutcomeRequest& request) {

@@ -22,6 +22,8 @@ v1::Command MakeCommand(v1::AddRequest& request);
 v1::Command MakeCommand(v1::MaxRequest& request);
 v1::Command MakeCommand(v1::MinRequest& request);
 v1::Command MakeCommand(v1::AppendRequest& request);
+// Of the request, only its header and its read mode are left.
+v1::Command MakeCommand(v1::TxnRequest& request);
 v1::Command MakeCommand(v1::CompactRequest& request);
 // The caller must set the owner.
 v1::Command MakeCommand(v1::OpenSessionRequest& request);
@@ -40,6 +42,8 @@ Status Check(const v1::Command& command);
 // The same for reads.
 Status Check(const v1::GetRequest& request);
 Status Check(const v1::RangeRequest& request);
+Status Check(const v1::HistoryRequest& request);
 Status Check(const v1::OutcomeRequest& request);
+Status CheckReadMode(v1::ReadMode read);
 
 }  // namespace decree::rpc

@@ -5,9 +5,12 @@
 #include <utility>
 
 #include "kv/command.h"
+#include "kv/result.h"
+#include "kv/transaction_shape.h"
 #include "paxos/base/rare_case.h"
 #include "rpc/kv/answers.h"
 #include "rpc/kv/commands.h"
+#include "rpc/kv/transactions.h"
 #include "rpc/loop/caller_address.h"
 #include "rpc/loop/streamed_call.h"
 #include "rpc/loop/unary_call.h"
@@ -24,18 +27,11 @@ static_assert(kClientBytesMax <= kv::kOwnerBytesMax, "a client owns its sessions
 constexpr Duration kTimeLeftDefault = Seconds(5);
 constexpr Duration kTimeLeftMax = Seconds(3600);
 
-// Whether the response includes the previous records of a whole range.
-bool TellsRange(const v1::CommandResult& result) { return kv::StateMachine::Telling(result).range().tells(); }
-// The revision that a node needs for the previous records that the response includes; 0 if there are none.
-uint64_t RevisionToTell(const v1::CommandResult& result) {
-  const v1::CommandResult& telling = kv::StateMachine::Telling(result);
-  return TellsRange(result) ? telling.revision() : telling.previous_revision();
+template <typename Request>
+bool MayForward(const Request& request) {
+  return !request.no_forwarding();
 }
-// The room that they take.
-Budget::Size SizeOfRecord(const v1::CommandResult& result) {
-  return Budget::SizeOf(TellsRange(result) ? kv::kBudgetBytes
-                                           : kv::StateMachine::Telling(result).previous_value_bytes());
-}
+bool MayForward(const v1::TxnRequest& request) { return !request.header().no_forwarding(); }
 
 }  // namespace
 
@@ -53,7 +49,7 @@ KvService::KvService(EventLoop& loop, Methods& methods, paxos::Node& node, kv::S
       writer_(loop, node, machine, leadership_, room_, forwarder),
       reader_(loop, node, leadership_, room_),
       lookups_(loop, kReadThreads),
-      ranges_(loop, machine, leadership_),
+      scans_(loop, machine, leadership_),
       pipelines_(
           loop, bounds.admission, bounds.answers, methods,
           [this](const auto& stream, Duration time_left, v1::PipelinedRequest& wire, Admission::Place place) {
@@ -64,6 +60,7 @@ KvService::KvService(EventLoop& loop, Methods& methods, paxos::Node& node, kv::S
   Offer<v1::GetRequest, v1::GetResponse>(methods, "Get");
   Offer<v1::RangeRequest, v1::RangeResponse>(methods, "Range");
   OfferStreamRange(methods, bounds.answers);
+  Offer<v1::HistoryRequest, v1::HistoryResponse>(methods, "History");
   Offer<v1::DeleteRequest, v1::DeleteResponse>(methods, "Delete");
   Offer<v1::CompareAndSwapRequest, v1::CompareAndSwapResponse>(methods, "CompareAndSwap");
   Offer<v1::CompareAndDeleteRequest, v1::CompareAndDeleteResponse>(methods, "CompareAndDelete");
@@ -73,6 +70,7 @@ KvService::KvService(EventLoop& loop, Methods& methods, paxos::Node& node, kv::S
   Offer<v1::MaxRequest, v1::CounterResponse>(methods, "Max");
   Offer<v1::MinRequest, v1::CounterResponse>(methods, "Min");
   Offer<v1::AppendRequest, v1::AppendResponse>(methods, "Append");
+  Offer<v1::TxnRequest, v1::TxnResponse>(methods, "Txn");
   Offer<v1::CompactRequest, v1::CompactResponse>(methods, "Compact");
   Offer<v1::OpenSessionRequest, v1::OpenSessionResponse>(methods, "OpenSession");
   Offer<v1::CloseSessionRequest, v1::CloseSessionResponse>(methods, "CloseSession");
@@ -156,12 +154,11 @@ std::optional<Duration> KvService::LetIn(AnyCall& call, const Status& check) {
 
 template <typename Request, typename Response>
 void KvService::Serve(CallPtr<Request, Response> call) {
-  ServeWrite(std::move(call));
+  ServeWrite(call, MakeCommand(call->request()));
 }
 
 template <typename Request, typename Response>
-void KvService::ServeWrite(CallPtr<Request, Response> call) {
-  v1::Command command = MakeCommand(call->request());
+void KvService::ServeWrite(const CallPtr<Request, Response>& call, v1::Command command) {
   if (command.has_open_session()) command.mutable_open_session()->set_owner(ClientOf(call->caller()));
   const std::optional<Duration> time_left = LetIn(*call, Check(command));
   if (!time_left.has_value()) return;
@@ -180,57 +177,43 @@ void KvService::AnswerWrite(const CallPtr<Request, Response>& call, const WriteE
 
 template <typename Request, typename Response>
 void KvService::FinishTelling(const CallPtr<Request, Response>& call, const v1::CommandResult& result) {
-  if (RevisionToTell(result) == 0) return call->Finish();
-  if (HasPrevious(result)) return TellWhenRoom(call, result);
+  if (!kv::TellsRecords(result)) return call->Finish();
+  if (HasRecords(result)) return TellWhenRoom(call, result);
   RARE_CASE("a write's previous record has not come here yet");
-  // Whatever may be read now by a linearizable read includes the record. If nothing may, it is omitted.
+  // Whatever may be read now by a linearizable read includes the records. If nothing may, they are omitted.
   reader_.Start({.time_left = call->answer_by() - loop_.Now()},
                 [this, call, result](const std::optional<Failure>&) { TellWhenRoom(call, result); });
 }
 
 template <typename Request, typename Response>
-void KvService::BringPrevious(const CallPtr<Request, Response>& call, const v1::CommandResult& result) {
-  RARE_CASE("a previous record was read beside the loop");
-  const kv::Revision revision{.main = kv::StateMachine::Telling(result).previous_revision()};
-  lookups_.Run([view = machine_.view(), revision] { view->VisitChanges(revision, [](const auto&) { return false; }); },
-               [this, call, result] { TellWhenRoom(call, result, true); });
-}
-
-template <typename Request, typename Response>
-void KvService::BringDeleted(const CallPtr<Request, Response>& call, const v1::CommandResult& result) {
-  Budget::Piece room = call->taker().Charge(kv::kBudgetBytes);
-  room.Excuse();  // The client can take nothing before they are read.
-  call->Hold(std::move(room));
-  lookups_.Run(
-      [view = machine_.view(), telling = kv::StateMachine::Telling(result), &response = call->response()] {
-        TellDeleted(view->DeletedBy(telling.revision(), telling.range().keys()), response);
-      },
-      [call] { call->Finish(); });
-}
-
-template <typename Request, typename Response>
-void KvService::TellWhenRoom(const CallPtr<Request, Response>& call, const v1::CommandResult& result,
-                             bool was_brought) {
+void KvService::TellWhenRoom(const CallPtr<Request, Response>& call, const v1::CommandResult& result) {
   call->taker().WhenRoom(
-      call->answer_by(), [&result] { return SizeOfRecord(result); },
-      [this, call, result, was_brought](bool has_room) {
-        std::optional<v1::KeyValue> previous;
-        if (has_room && HasPrevious(result)) {
-          if (TellsRange(result)) return BringDeleted(call, result);
-          if (was_brought) {
-            previous = machine_.PreviousOf(result);
-          } else if (!machine_.PreviousFromMemory(result, previous)) {
-            return BringPrevious(call, result);
-          }
+      call->answer_by(), [&result] { return Budget::SizeOf(kv::RecordBytesOf(result)); },
+      [this, call, result](bool has_room) {
+        std::optional<kv::Records> records;
+        if (has_room && HasRecords(result) && !machine_.RecordsFromMemory(result, records)) {
+          return BringRecords(call, result);
         }
-        TellPrevious(std::move(previous), call->response());
+        TellRecords(result, std::move(records), call->response());
         call->Finish();
       });
 }
 
-bool KvService::HasPrevious(const v1::CommandResult& result) const {
-  const kv::State& state = machine_.state();
-  return state.epoch == result.store_epoch() && state.revision >= RevisionToTell(result);
+template <typename Request, typename Response>
+void KvService::BringRecords(const CallPtr<Request, Response>& call, const v1::CommandResult& result) {
+  RARE_CASE("the records of a write's answer were read beside the loop");
+  Budget::Piece room = call->taker().Charge(kv::RecordBytesOf(result));
+  room.Excuse();  // The client can take nothing before they are read.
+  call->Hold(std::move(room));
+  lookups_.Run([view = machine_.view(), result,
+                &response = call->response()] { TellRecords(result, view->RecordsOf(result), response); },
+               [call] { call->Finish(); });
+}
+
+bool KvService::HasRecords(const v1::CommandResult& result) const {
+  const v1::CommandResult& telling = kv::Telling(result);
+  const uint64_t needed = telling.previous_revision() != 0 ? telling.previous_revision() : telling.revision();
+  return machine_.state().epoch == result.store_epoch() && machine_.state().revision >= needed;
 }
 
 void KvService::OnForwarded(PeerService::ForwardedCall call) {
@@ -255,13 +238,18 @@ void KvService::WaitToRead(const ReadRequest& read, CallPtr<Request, Response> c
   });
 }
 
-void KvService::Serve(CallPtr<v1::GetRequest, v1::GetResponse> call) {
-  const v1::GetRequest& request = call->request();
-  const std::optional<Duration> time_left = LetIn(*call, Check(request));
+template <typename Request, typename Response, typename AnswerIt>
+void KvService::ServeRead(const CallPtr<Request, Response>& call, const Status& check, AnswerIt answer) {
+  const Request& request = call->request();
+  const std::optional<Duration> time_left = LetIn(*call, check);
   if (!time_left.has_value()) return;
-  if (reader_.MayReadNow(request.read())) return AnswerGet(call);
-  WaitToRead({.mode = request.read(), .may_ask = !request.no_forwarding(), .time_left = *time_left}, call,
-             [this, call] { AnswerGet(call); });
+  if (reader_.MayReadNow(request.read())) return answer();
+  WaitToRead({.mode = request.read(), .may_ask = MayForward(request), .time_left = *time_left}, call,
+             std::move(answer));
+}
+
+void KvService::Serve(CallPtr<v1::GetRequest, v1::GetResponse> call) {
+  ServeRead(call, Check(call->request()), [this, call] { AnswerGet(call); });
 }
 
 void KvService::AnswerGet(const CallPtr<v1::GetRequest, v1::GetResponse>& call, bool was_brought) {
@@ -298,17 +286,27 @@ void KvService::FillGet(std::optional<kv::KeyRecord> record, Call<v1::GetRequest
   *response.mutable_kv() = kv::ToKeyValue(call.request().key(), *std::move(record));
 }
 
-void KvService::Serve(RangeCall call, Ranges::SendPart send_part) {
-  const v1::RangeRequest& request = call->request();
-  const std::optional<Duration> time_left = LetIn(*call, Check(request));
-  if (!time_left.has_value()) return;
-  const auto answer = [this, call, send_part = std::move(send_part)] { ranges_.Answer(call, send_part); };
-  if (reader_.MayReadNow(request.read())) return answer();
-  WaitToRead({.mode = request.read(), .may_ask = !request.no_forwarding(), .time_left = *time_left}, call, answer);
+void KvService::Serve(RangeCall call, Scans::SendPart send_part) {
+  ServeRead(call, Check(call->request()), [this, call, send_part] { scans_.Answer(call, send_part); });
+}
+
+void KvService::Serve(HistoryCall call) {
+  ServeRead(call, Check(call->request()), [this, call] { scans_.Answer(call); });
+}
+
+void KvService::Serve(TxnCall call) {
+  if (const Status check = CheckOptions(call->request()); !check.ok()) {
+    return call->Fail(NotExecuted(StatusCode::INVALID_ARGUMENT, std::string(check.message())));
+  }
+  v1::Command command = MakeCommand(call->request());
+  call->Weigh(ExtraBytesOf(command.txn()));
+  if (!kv::IsReadOnly(command.txn())) return ServeWrite(call, std::move(command));
+  const auto read = std::make_shared<v1::Command>(std::move(command));
+  ServeRead(call, kv::CheckCommand(*read), [this, call, read] { scans_.Answer(call, std::move(*read)); });
 }
 
 void KvService::Serve(OutcomeCall call) {
-  if (call->request().settle()) return ServeWrite(std::move(call));
+  if (call->request().settle()) return ServeWrite(call, MakeCommand(call->request()));
   const v1::OutcomeRequest& request = call->request();
   const std::optional<Duration> time_left = LetIn(*call, Check(request));
   if (!time_left.has_value()) return;

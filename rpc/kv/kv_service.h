@@ -14,8 +14,8 @@
 #include "paxos/node/node.h"
 #include "rpc/kv/leadership.h"
 #include "rpc/kv/pipeline_service.h"
-#include "rpc/kv/ranges.h"
 #include "rpc/kv/reader.h"
+#include "rpc/kv/scans.h"
 #include "rpc/kv/waiting_room.h"
 #include "rpc/kv/writer.h"
 #include "rpc/loop/admission.h"
@@ -73,14 +73,19 @@ class KvService {
   template <typename Request, typename Response>
   void Serve(CallPtr<Request, Response> call);
   void Serve(CallPtr<v1::GetRequest, v1::GetResponse> call);
-  void Serve(RangeCall call, Ranges::SendPart send_part = nullptr);
+  void Serve(RangeCall call, Scans::SendPart send_part = nullptr);
+  void Serve(HistoryCall call);
+  void Serve(TxnCall call);
   void Serve(OutcomeCall call);
 
   template <typename Request, typename Response>
-  void ServeWrite(CallPtr<Request, Response> call);
+  void ServeWrite(const CallPtr<Request, Response>& call, v1::Command command);
   // Answers the call as soon as the state may be read, or fails it.
   template <typename Request, typename Response, typename AnswerIt>
   void WaitToRead(const ReadRequest& read, CallPtr<Request, Response> call, AnswerIt answer);
+  // Lets a request in that names its read mode, and does the same. `check` is the result of validating it.
+  template <typename Request, typename Response, typename AnswerIt>
+  void ServeRead(const CallPtr<Request, Response>& call, const Status& check, AnswerIt answer);
   template <typename Request, typename Response>
   void AnswerWrite(const CallPtr<Request, Response>& call, const WriteEnd& end);
   // `was_brought`: the record was read into memory for this call.
@@ -88,19 +93,16 @@ class KvService {
   void BringForGet(const CallPtr<v1::GetRequest, v1::GetResponse>& call);
   void FillGet(std::optional<kv::KeyRecord> record, Call<v1::GetRequest, v1::GetResponse>& call);
   void AnswerOutcome(const OutcomeCall& call);
-  // Ends a call whose response is complete, except for the record that `result` refers to. Another node may have
-  // carried the write out, so this waits until that record is here, and then until there is room for it.
+  // Ends a call whose response is complete, except for the records that `result` tells. Another node may have carried
+  // the write out, so this waits until they are here, and then until there is room for them.
   template <typename Request, typename Response>
   void FinishTelling(const CallPtr<Request, Response>& call, const v1::CommandResult& result);
   template <typename Request, typename Response>
-  void TellWhenRoom(const CallPtr<Request, Response>& call, const v1::CommandResult& result, bool was_brought = false);
+  void TellWhenRoom(const CallPtr<Request, Response>& call, const v1::CommandResult& result);
   template <typename Request, typename Response>
-  void BringPrevious(const CallPtr<Request, Response>& call, const v1::CommandResult& result);
-  // The same for the records of a range that was deleted.
-  template <typename Request, typename Response>
-  void BringDeleted(const CallPtr<Request, Response>& call, const v1::CommandResult& result);
-  // Whether this node's state includes the record that `result` refers to.
-  bool HasPrevious(const v1::CommandResult& result) const;
+  void BringRecords(const CallPtr<Request, Response>& call, const v1::CommandResult& result);
+  // Whether this node's state has come as far as the records that `result` tells.
+  bool HasRecords(const v1::CommandResult& result) const;
 
   // ---- The door ----
 
@@ -122,7 +124,7 @@ class KvService {
   Writer writer_;
   Reader reader_;
   BackgroundThreads lookups_;  // reads records into memory
-  Ranges ranges_;
+  Scans scans_;
   PipelineService pipelines_;
   uint64_t leadership_changes_ = 0;
 };

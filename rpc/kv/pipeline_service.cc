@@ -135,7 +135,7 @@ class PipelineService::Stream final : public ServerCall::Handler, public std::en
   void Reject() {
     End(OutcomeUnknown(grpc::StatusCode::INVALID_ARGUMENT,
                        StrCat("what was sent is no decree.v1.RequestBatch, or one of its requests has more than ",
-                              kRequestFieldsMax, " fields")));
+                              kRequestFieldsMax, " fields, and a transaction ", kTransactionFieldsMax, " more")));
   }
 
   // ---- What it may wait for; then it goes on with ServeOn ----

@@ -24,8 +24,6 @@ using paxos::ProposalEnd;
 constexpr Duration kForwardGrace = Milliseconds(200);
 // The pause before a write that found no room tries again.
 constexpr Duration kTryAgainAfter = Milliseconds(10);
-// How much work may be proposed and not applied: that of two whole ranges, about a tenth of a second.
-constexpr size_t kWorkMax = 4 << 20;
 
 // Whether this is the state machine's verdict on the request, which holds for all its copies.
 bool IsVerdict(const Failure& failure) {
@@ -392,7 +390,7 @@ Writer::Writer(EventLoop& loop, paxos::Node& node, const kv::StateMachine& machi
                  [this] {
                    for (const std::shared_ptr<Write>& write : std::exchange(to_try_, {})) write->Try();
                  }),
-      work_line_(kWorkMax) {}
+      work_line_(kv::kWorkMax) {}
 
 void Writer::TryLater(std::shared_ptr<Write> write) {
   to_try_.push_back(std::move(write));

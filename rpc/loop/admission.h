@@ -53,6 +53,12 @@ class Admission {
 
     // False if the request was refused.
     explicit operator bool() const { return admission_ != nullptr; }
+    // Takes more bytes, even beyond the limit; later requests then wait for them.
+    void Grow(size_t bytes) {
+      if (admission_ == nullptr) return;
+      admission_->bytes_.Take(client_->bytes, bytes);
+      bytes_ += bytes;
+    }
 
    private:
     friend class Admission;

@@ -30,6 +30,8 @@ class Call {
   // Gives the call its place among the admitted requests, held until it is answered or gone.
   void Enter(Admission::Place place) { place_ = std::move(place); }
   bool has_place() const { return static_cast<bool>(place_); }
+  // Makes its place larger, for a request that turns out to take more memory than its size has told.
+  void Weigh(size_t extra_bytes) { place_.Grow(extra_bytes); }
   // Sets the time by which the call must be answered.
   void SetAnswerBy(Time answer_by) { answer_by_ = answer_by; }
   Time answer_by() const { return answer_by_; }

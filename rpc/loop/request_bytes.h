@@ -12,14 +12,15 @@ namespace decree::rpc {
 
 // The most fields of a client's request, submessages included. Our own clients send about a dozen.
 inline constexpr int kRequestFieldsMax = 64;
+// How many more a transaction may have. The largest that makes sense has about 4,500.
+inline constexpr int kTransactionFieldsMax = 8192;
 
 // Whether the bytes are a message of this type with at most `fields_max` fields, submessages included. False if they
 // are malformed or have groups.
 bool HasFieldsWithin(int fields_max, const google::protobuf::Descriptor& type,
                      google::protobuf::io::ZeroCopyInputStream& bytes);
 
-// Parses the bytes. False if they are no such message, or have more than kRequestFieldsMax fields; `request` is then
-// incomplete.
+// Parses the bytes. False if they are no such message, or have more fields than they may; `request` is then incomplete.
 bool ParseRequest(std::string_view bytes, google::protobuf::Message& request);
 
 // The error text for a request that could not be parsed. `name` is the request's type.

@@ -52,7 +52,7 @@ void Apply(StateMachine& machine, std::span<const paxos::SlotCommands> slots) {
   for (const paxos::CommandAnswer& answer : answers) {
     v1::CommandResult result;
     CHECK(result.ParseFromString(answer.bytes));
-    static_cast<void>(machine.PreviousOf(result));
+    CHECK(machine.view()->RecordsOf(result).has_value()) << "nothing is removed here";
   }
 }
 

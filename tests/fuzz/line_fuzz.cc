@@ -1,8 +1,12 @@
-// Lines of `export` and `import`: what is taken for a line comes back as one, and any key and value do.
+// Lines of `export` and `import`: what is taken for a line comes back as one, and any key and value do. The text
+// of a transaction is taken, or refused with its place.
+
+#include <cctype>
 
 #include <glog/logging.h>
 
 #include "rpc/cli/line_format.h"
+#include "rpc/cli/txn/format.h"
 #include "tests/fuzz/fuzz.h"
 
 namespace decree::fuzz {
@@ -15,6 +19,8 @@ void Run(std::string_view bytes) {
     CHECK(again.ok()) << again.status();
     CHECK(*again == *parsed);
   }
+  if (const auto txn = rpc::cli::ParseTxn(bytes); !txn.ok())
+    CHECK(isdigit(txn.status().message().at(0))) << txn.status();
   Input input(bytes);
   const std::string_view key = input.NextPiece();
   if (key.empty()) return;  // There is no such key.

@@ -11,6 +11,7 @@
 #include "kv/command.h"
 #include "rpc/kv/commands.h"
 #include "rpc/kv/request_batch.h"
+#include "rpc/kv/transactions.h"
 #include "rpc/loop/request_bytes.h"
 #include "rpc/pipelined_methods.h"
 #include "tests/fuzz/fuzz.h"
@@ -34,6 +35,10 @@ void ExpectReadable(v1::Command command) {
 
 void Serve(v1::GetRequest& request) { static_cast<void>(rpc::Check(request)); }
 void Serve(v1::RangeRequest& request) { static_cast<void>(rpc::Check(request)); }
+void Serve(v1::HistoryRequest& request) { static_cast<void>(rpc::Check(request)); }
+void Serve(v1::TxnRequest& request) {
+  if (rpc::CheckOptions(request).ok()) ExpectReadable(rpc::MakeCommand(request));
+}
 template <typename Write>
 void Serve(Write& request) {
   ExpectReadable(rpc::MakeCommand(request));

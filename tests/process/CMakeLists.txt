@@ -22,6 +22,7 @@ add_executable(cluster_test
   snapshot_test.cc
   standard_services_test.cc
   state_test.cc
+  transaction_test.cc
 
   # Clients that mean harm.
   hostile/answers_test.cc

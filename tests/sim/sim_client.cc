@@ -284,7 +284,9 @@ void SimClient::SendWrite(const CallPtr& call, SimNode& node) {
         return Return(node, [this, call, attempt, kind = end.kind] { OnNoResult(call, attempt, kind); });
       }
       const WriteAnswer answer = node.ReadAnswer(end.answer);
-      if (answer.result.has_range()) world_.oracle.model().ExpectDeleted(*node.view(), answer.result);
+      if (answer.result.has_range() || answer.result.has_txn()) {
+        world_.oracle.model().ExpectRecords(*node.view(), answer.result);
+      }
       Return(node, [this, call, attempt, answer] { OnResult(call, attempt, answer); });
     });
     NoteLeader(process);
@@ -296,10 +298,10 @@ void SimClient::SendRead(const CallPtr& call, SimNode& node) {
   const std::string key = EntryOf(*call).key;
   const auto answer = [this, call, key, &node] {
     const KeyReading reading = node.ReadKey(key);
-    // A range of the same state is as fresh as the get, which the history judges.
+    // Any other read of the same state is as fresh as the get, which the history judges.
     if (DrawsModelled()) {
       world_.trace.Count("range read");
-      world_.oracle.model().ExpectRange(*node.view(), check::DrawRange(random_, world_.oracle.model()));
+      check::ExpectRandomRead(random_, world_.oracle.model(), *node.view());
     }
     const uint64_t process = node.life();
     Return(node, [this, call, reading, process] { OnReading(call, reading, process); });
@@ -414,6 +416,7 @@ void SimClient::OnModelledEnd(const CallPtr& call, const v1::CommandResult& resu
   operation.returned = Now();
   operation.revision = result.revision();
   operation.changed = result.changed();
+  if (result.has_txn() && result.changed()) world_.trace.Count("transaction wrote");
   world_.trace.Count(result.refusal() == v1::CommandResult::REFUSAL_NONE ? "modelled write answered"
                                                                          : "modelled write refused");
   Finish(call, true);

@@ -4,6 +4,7 @@
 
 #include <glog/logging.h>
 
+#include "kv/result.h"
 #include "paxos/base/rare_case.h"
 #include "tests/support/simulated_file_system.h"
 
@@ -147,11 +148,15 @@ WriteAnswer SimMachine::ReadAnswer(const std::string& bytes) const {
   WriteAnswer answer;
   CHECK(answer.result.ParseFromString(bytes));
   answer.oldest = machine_->state().oldest;
-  if (const std::optional<v1::KeyValue> kv = machine_->PreviousOf(answer.result)) {
-    answer.previous = check::Cell{.value = kv->value(),
-                                  .create_revision = kv->create_revision(),
-                                  .mod_revision = kv->mod_revision(),
-                                  .version = kv->version()};
+  if (kv::Telling(answer.result).previous_revision() == 0) return answer;
+  std::optional<kv::Records> records;
+  if (!machine_->RecordsFromMemory(answer.result, records)) records = machine_->view()->RecordsOf(answer.result);
+  if (records.has_value()) {
+    const v1::KeyValue& kv = records->front();
+    answer.previous = check::Cell{.value = kv.value(),
+                                  .create_revision = kv.create_revision(),
+                                  .mod_revision = kv.mod_revision(),
+                                  .version = kv.version()};
   }
   return answer;
 }

@@ -10,7 +10,7 @@ target_link_libraries(decree_core_test_support PUBLIC decree::paxos_core)
 add_library(decree_test_support STATIC
   contained_file_system.cc
   history.cc
-  kv_model.cc
+  kv_model.cc kv_model_transactions.cc
   linearizability.cc
   random_requests.cc
   revision_check.cc

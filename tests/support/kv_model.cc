@@ -54,6 +54,14 @@ CommandResult WithNumbers(int64_t before, int64_t after, CommandResult result) {
   return result;
 }
 
+void ExpectSame(const std::vector<KeyValue>& found, const std::vector<KeyValue>& expected,
+                const google::protobuf::Message& asked) {
+  CHECK_EQ(found.size(), expected.size()) << "model: " << asked.ShortDebugString();
+  for (size_t i = 0; i < found.size(); ++i) check::ExpectSame(found[i], expected[i], asked);
+}
+
+}  // namespace
+
 void ExpectSame(const google::protobuf::Message& found, const google::protobuf::Message& expected,
                 const google::protobuf::Message& asked) {
   CHECK(found.SerializeAsString() == expected.SerializeAsString())
@@ -61,32 +69,19 @@ void ExpectSame(const google::protobuf::Message& found, const google::protobuf::
       << asked.ShortDebugString();
 }
 
-void ExpectSame(const std::vector<KeyValue>& found, const std::vector<KeyValue>& expected,
-                const google::protobuf::Message& asked) {
-  CHECK_EQ(found.size(), expected.size()) << "model: " << asked.ShortDebugString();
-  for (size_t i = 0; i < found.size(); ++i) ExpectSame(found[i], expected[i], asked);
-}
-
-}  // namespace
-
 // ---- Reads ----
 
 KeyValue KvModel::GetAt(const std::string& key, uint64_t revision) const {
   const auto changes = keys_.find(key);
   if (changes == keys_.end()) return {};
   const auto later = changes->second.upper_bound(revision);
-  return later == changes->second.begin() ? KeyValue() : std::prev(later)->second;
+  return later == changes->second.begin() || !Exists(std::prev(later)->second) ? KeyValue() : std::prev(later)->second;
 }
 
-template <typename Message>
-std::vector<KeyValue> KvModel::List(const Message& range, uint64_t revision) const {
-  std::vector<KeyValue> kvs;
-  for (const auto& [key, changes] : keys_) {
-    if (!key.starts_with(range.prefix()) || key < range.first() || (!range.end().empty() && key >= range.end()))
-      continue;
-    if (KeyValue kv = GetAt(key, revision); Exists(kv)) kvs.push_back(std::move(kv));
-  }
-  return kvs;
+uint32_t KvModel::SubRevisionOf(const KeyValue& kv) const {
+  if (!Exists(kv)) return 0;
+  const std::vector<KeyValue>& changes = changes_.at(kv.mod_revision());
+  return static_cast<uint32_t>(std::ranges::find(changes, kv.key(), &KeyValue::key) - changes.begin());
 }
 
 std::vector<KeyValue> KvModel::Select(const v1::RangeRequest& request) const {
@@ -129,10 +124,44 @@ void KvModel::ExpectRange(const kv::View& view, v1::RangeRequest request) const 
   ExpectSame(found, asked.count_only() ? std::vector<KeyValue>() : expected, asked);
 }
 
-void KvModel::ExpectDeleted(const kv::View& view, const CommandResult& result) const {
-  if (!result.range().tells()) return;
-  const std::optional<std::vector<KeyValue>> found = view.DeletedBy(result.revision(), result.range().keys());
-  if (found.has_value()) return ExpectSame(*found, deleted_.at(result.revision()), result);
+void KvModel::ExpectHistory(const kv::View& view, v1::HistoryRequest request) const {
+  const uint64_t oldest = view.state().oldest;
+  const uint64_t newest = Or(request.revision(), view.state().revision);
+  const bool is_readable = newest >= oldest && newest <= view.state().revision;
+  std::vector<KeyValue> found;
+  do {
+    v1::HistoryResponse page;
+    const Status read = kv::ReadPage(view, request, page);
+    CHECK(is_readable ? read.ok() : absl::IsOutOfRange(read))
+        << "model: " << read << ": " << request.ShortDebugString();
+    if (!is_readable) return;
+    CHECK_LE(static_cast<uint64_t>(page.changes_size()), Or(request.limit(), UINT64_MAX));
+    found.insert(found.end(), page.changes().begin(), page.changes().end());
+    CHECK_LE(found.size(), newest) << "model: the pages have no end: " << request.ShortDebugString();
+    request.set_revision(page.next());
+  } while (request.revision() != 0);
+  std::vector<KeyValue> expected;
+  if (const KeyValue then = GetAt(request.key(), oldest); Exists(then)) expected.push_back(then);
+  if (const auto changes = keys_.find(request.key()); changes != keys_.end()) {
+    for (const auto& [revision, kv] : changes->second) {
+      if (revision > oldest && revision <= newest) expected.push_back(kv);
+    }
+  }
+  std::ranges::reverse(expected);
+  ExpectSame(found, expected, request);
+}
+
+void KvModel::ExpectRecords(const kv::View& view, const CommandResult& result) const {
+  std::vector<KeyValue> expected;
+  if (result.range().tells()) expected = deleted_.at(result.revision());
+  if (result.previous_revision() != 0) {
+    expected.push_back(changes_.at(result.previous_revision()).at(result.previous_sub_revision()));
+  }
+  for (int i = 0; i < result.txn().revisions_size(); ++i) {
+    expected.push_back(changes_.at(result.txn().revisions(i)).at(result.txn().sub_revisions(i)));
+  }
+  const std::optional<std::vector<KeyValue>> found = view.RecordsOf(result);
+  if (found.has_value()) return ExpectSame(*found, expected, result);
   CHECK_LE(result.revision(), view.state().oldest) << "model: what can still be read was removed";
 }
 
@@ -144,21 +173,31 @@ void KvModel::Follow(std::string_view bytes, const CommandResult& result) {
   const auto [answer, is_new] = answers_.try_emplace({command->session(), command->number()});
   if (is_new || command->session() == 0) {
     answer->second = Execute(*command);
+    if (answer->second.changed()) ++revision_;
     answer->second.set_revision(revision_);
     answer->second.set_store_epoch(1);
   }
   ExpectSame(result, answer->second, *command);
 }
 
+std::optional<CommandResult> KvModel::Guard(const v1::Command& command, uint64_t revision) const {
+  const KeyValue lock = GetAt(command.guard().key(), revision);
+  if (lock.create_revision() == command.guard().create_revision()) return std::nullopt;
+  CommandResult result = Refused(CommandResult::REFUSAL_GUARD);
+  if (!Exists(lock)) return result;
+  result.mutable_guard_key()->set_create_revision(lock.create_revision());
+  result.mutable_guard_key()->set_mod_revision(lock.mod_revision());
+  result.mutable_guard_key()->set_version(lock.version());
+  return result;
+}
+
 CommandResult KvModel::Execute(const v1::Command& command) {
-  if (const KeyValue lock = Get(command.guard().key()); lock.create_revision() != command.guard().create_revision()) {
-    CommandResult result = Refused(CommandResult::REFUSAL_GUARD);
-    if (!Exists(lock)) return result;
-    result.mutable_guard_key()->set_create_revision(lock.create_revision());
-    result.mutable_guard_key()->set_mod_revision(lock.mod_revision());
-    result.mutable_guard_key()->set_version(lock.version());
-    return result;
-  }
+  if (command.has_txn()) return Transact(command);
+  const std::optional<CommandResult> refusal = Guard(command, revision_);
+  return refusal.has_value() ? *refusal : Write(command);
+}
+
+CommandResult KvModel::Write(const v1::Command& command) {
   if (command.has_put()) return Set(command.put().key(), command.put().value(), command.put().return_previous());
   if (command.has_delete_()) return Delete(command.delete_().key(), command.delete_().return_previous());
   if (command.has_delete_range()) return DeleteRange(command.delete_range());
@@ -176,7 +215,7 @@ CommandResult KvModel::Execute(const v1::Command& command) {
 
 CommandResult KvModel::DeleteRange(const v1::DeleteRangeOperation& del) {
   CommandResult result;
-  std::vector<KeyValue> kvs = List(del, revision_);
+  std::vector<KeyValue> kvs = List(del, revision_ + 1);
   for (uint32_t i = 0, bytes = 0; i < kvs.size(); ++i) {
     bytes += static_cast<uint32_t>(kvs[i].key().size() + kvs[i].value().size());
     if (i < Or(del.keys_max(), 10'000) && bytes <= Or(del.bytes_max(), i == 0 ? bytes : 1 << 20)) continue;
@@ -184,11 +223,11 @@ CommandResult KvModel::DeleteRange(const v1::DeleteRangeOperation& del) {
     return Refused(CommandResult::REFUSAL_OVER_BUDGET, result);
   }
   std::erase_if(kvs,
-                [&](const KeyValue& kv) { return kv.create_revision() > Or(del.max_create_revision(), revision_); });
+                [&](const KeyValue& kv) { return kv.create_revision() > Or(del.max_create_revision(), UINT64_MAX); });
   result.mutable_range()->set_keys(static_cast<uint32_t>(kvs.size()));
   if (kvs.empty()) return result;
-  deleted_[++revision_] = kvs;
-  for (const KeyValue& kv : kvs) keys_[kv.key()][revision_] = {};
+  deleted_[revision_ + 1] = kvs;
+  for (const KeyValue& kv : kvs) Change(kv.key(), {});
   result.set_changed(true);
   result.mutable_range()->set_tells(del.return_previous());
   return result;
@@ -230,6 +269,7 @@ CommandResult KvModel::Look(const std::string& key, bool tells) const {
   CommandResult result;
   result.set_found(Exists(kv));
   if (tells) result.set_previous_revision(kv.mod_revision());
+  if (tells) result.set_previous_sub_revision(SubRevisionOf(kv));
   if (tells) result.set_previous_value_bytes(static_cast<uint32_t>(kv.value().size()));
   return result;
 }
@@ -237,12 +277,10 @@ CommandResult KvModel::Look(const std::string& key, bool tells) const {
 CommandResult KvModel::Set(const std::string& key, const std::string& value, bool tells) {
   CommandResult result = Look(key, tells);
   KeyValue kv = Get(key);
-  kv.set_key(key);
   kv.set_value(value);
-  kv.set_mod_revision(++revision_);
-  kv.set_create_revision(Or(kv.create_revision(), revision_));
+  kv.set_create_revision(Or(kv.create_revision(), revision_ + 1));
   kv.set_version(kv.version() + 1);
-  keys_[key][revision_] = kv;
+  Change(key, kv);
   result.set_changed(true);
   result.set_version(kv.version());
   return result;
@@ -251,8 +289,15 @@ CommandResult KvModel::Set(const std::string& key, const std::string& value, boo
 CommandResult KvModel::Delete(const std::string& key, bool tells) {
   CommandResult result = Look(key, tells);
   result.set_changed(result.found());
-  if (result.found()) keys_[key][++revision_] = {};
+  if (result.found()) Change(key, {});
   return result;
+}
+
+void KvModel::Change(const std::string& key, KeyValue kv) {
+  kv.set_key(key);
+  kv.set_mod_revision(revision_ + 1);
+  CHECK(keys_[key].emplace(revision_ + 1, kv).second) << "model: a key is written twice";
+  changes_[revision_ + 1].push_back(kv);
 }
 
 }  // namespace decree::check

@@ -16,6 +16,13 @@
 
 namespace decree::check {
 
+template <typename Range>
+bool IsIn(const Range& range, const std::string& key) {
+  return key.starts_with(range.prefix()) && key >= range.first() && (range.end().empty() || key < range.end());
+}
+void ExpectSame(const google::protobuf::Message& found, const google::protobuf::Message& expected,
+                const google::protobuf::Message& asked);
+
 class KvModel {
  public:
   // Follows the next command of the log, to which the state machine has answered `result`. It believes what sessions
@@ -23,28 +30,47 @@ class KvModel {
   void Follow(std::string_view command, const v1::CommandResult& result);
   // Reads all pages of a range from a view of a state that was followed, and compares them.
   void ExpectRange(const kv::View& view, v1::RangeRequest request) const;
-  // The same for the records of a range that was deleted with this result.
-  void ExpectDeleted(const kv::View& view, const v1::CommandResult& result) const;
+  // The same for a key's history, for a transaction that only reads, and for the records that a result tells.
+  void ExpectHistory(const kv::View& view, v1::HistoryRequest request) const;
+  void ExpectRead(const kv::View& view, const v1::Command& command) const;
+  void ExpectRecords(const kv::View& view, const v1::CommandResult& result) const;
 
   uint64_t revision() const { return revision_; }
   // What the key holds now. If there is no such key, all its numbers are 0.
-  v1::KeyValue Get(const std::string& key) const { return GetAt(key, revision_); }
+  v1::KeyValue Get(const std::string& key) const { return GetAt(key, revision_ + 1); }
 
  private:
+  class Transaction;
+
   v1::KeyValue GetAt(const std::string& key, uint64_t revision) const;
-  template <typename Message>
-  std::vector<v1::KeyValue> List(const Message& range, uint64_t revision) const;
+  uint32_t SubRevisionOf(const v1::KeyValue& kv) const;
+  template <typename Range>
+  std::vector<v1::KeyValue> List(const Range& range, uint64_t revision) const {
+    std::vector<v1::KeyValue> kvs;
+    for (const auto& [key, changes] : keys_) {
+      if (!IsIn(range, key)) continue;
+      if (v1::KeyValue kv = GetAt(key, revision); kv.version() > 0) kvs.push_back(std::move(kv));
+    }
+    return kvs;
+  }
   std::vector<v1::KeyValue> Select(const v1::RangeRequest& request) const;
 
+  // The refusal, if the guard fails.
+  std::optional<v1::CommandResult> Guard(const v1::Command& command, uint64_t revision) const;
+  // These write at the revision after `revision_`.
   v1::CommandResult Execute(const v1::Command& command);
+  v1::CommandResult Transact(const v1::Command& command);
+  v1::CommandResult Write(const v1::Command& command);
   v1::CommandResult DeleteRange(const v1::DeleteRangeOperation& del);
   v1::CommandResult Count(const v1::CounterOperation& counter);
   v1::CommandResult Append(const v1::AppendOperation& append);
   v1::CommandResult Look(const std::string& key, bool tells) const;
   v1::CommandResult Set(const std::string& key, const std::string& value, bool tells);
   v1::CommandResult Delete(const std::string& key, bool tells);
+  void Change(const std::string& key, v1::KeyValue kv);
 
   uint64_t revision_ = 1;
+  std::map<uint64_t, std::vector<v1::KeyValue>> changes_;               // by revision and sub-revision
   std::map<std::string, std::map<uint64_t, v1::KeyValue>> keys_;        // by key and revision
   std::map<uint64_t, std::vector<v1::KeyValue>> deleted_;               // by ranges, by revision
   std::map<std::pair<uint64_t, uint64_t>, v1::CommandResult> answers_;  // by session and number

@@ -4,6 +4,8 @@
 #include <iterator>
 #include <string>
 
+#include "kv/command.h"
+
 namespace decree::check {
 namespace {
 
@@ -12,29 +14,34 @@ class Dice {
   Dice(Random& random, const KvModel& model) : random_(random), model_(model) {}
 
   v1::Command Command() {
-    v1::Command command;
-    if (random_.Chance(0.2)) {
-      command.mutable_guard()->set_key(Key());
-      command.mutable_guard()->set_create_revision(Near(model_.Get(command.guard().key()).create_revision()));
-    }
-    const uint64_t kind = random_.Below(20);
-    if (kind < 5) {
-      OnKey(*command.mutable_put()).set_value(Value());
-    } else if (kind < 6) {
-      OnKey(*command.mutable_delete_());
-    } else if (kind < 7) {
+    v1::Command command = Guarded();
+    if (random_.Chance(0.3)) {
+      // Most would write some key twice; few of those are kept.
+      do {
+        *command.mutable_txn() = Transaction(/*writes=*/true);
+      } while (!kv::CheckCommand(command).ok() && random_.Chance(0.9));
+    } else if (random_.Chance(0.05)) {
       Compare(*command.mutable_compare_and_swap());
-    } else if (kind < 9) {
+    } else if (random_.Chance(0.1)) {
       Compare(*command.mutable_compare_and_delete());
-    } else if (kind < 12) {
-      DeleteRange(*command.mutable_delete_range());
-    } else if (kind < 17) {
-      Count(OnKey(*command.mutable_counter()));
     } else {
-      OnKey(*command.mutable_append()).set_suffix(Value());
-      command.mutable_append()->set_length_max(Limit(30));
+      Write(command);
     }
     return command;
+  }
+
+  v1::Command ReadOnlyTransaction() {
+    v1::Command command = Guarded();
+    *command.mutable_txn() = Transaction(/*writes=*/false);
+    return command;
+  }
+
+  v1::HistoryRequest History() {
+    v1::HistoryRequest history;
+    history.set_key(Key());
+    history.set_revision(Revision(0.5));
+    history.set_limit(Limit(20));
+    return history;
   }
 
   v1::RangeRequest Range() {
@@ -42,18 +49,8 @@ class Dice {
     Bound(range);
     if (random_.Chance(0.1)) range.clear_prefix();
     range.set_revision(Revision(0.5));
-    range.set_limit(Limit(5));
     range.set_page_bytes(Limit(200));
-    range.set_reverse(random_.Chance(0.5));
-    range.set_keys_only(random_.Chance(0.3));
-    range.set_count_only(random_.Chance(0.15));
-    range.set_min_create_revision(Revision(0.1));
-    range.set_max_create_revision(Revision(0.1));
-    range.set_min_mod_revision(Revision(0.1));
-    range.set_max_mod_revision(Revision(0.1));
-    if (!range.count_only() && !range.prefix().empty() && random_.Chance(0.4)) {
-      range.set_sort(static_cast<v1::RangeRequest::Sort>(random_.Below(v1::RangeRequest::Sort_ARRAYSIZE)));
-    }
+    Select(range);
     return range;
   }
 
@@ -115,6 +112,85 @@ class Dice {
     if (random_.Chance(0.3)) counter.set_max(0);
   }
 
+  void Write(v1::Command& command) {
+    const uint64_t kind = random_.Below(17);
+    if (kind < 5) {
+      OnKey(*command.mutable_put()).set_value(Value());
+    } else if (kind < 6) {
+      OnKey(*command.mutable_delete_());
+    } else if (kind < 9) {
+      DeleteRange(*command.mutable_delete_range());
+    } else if (kind < 14) {
+      Count(OnKey(*command.mutable_counter()));
+    } else {
+      OnKey(*command.mutable_append()).set_suffix(Value());
+      command.mutable_append()->set_length_max(Limit(30));
+    }
+  }
+  v1::Command Guarded() {
+    v1::Command command;
+    if (random_.Chance(0.2)) {
+      command.mutable_guard()->set_key(Key());
+      command.mutable_guard()->set_create_revision(Near(model_.Get(command.guard().key()).create_revision()));
+    }
+    return command;
+  }
+  template <typename Range>
+  void Select(Range& range) {
+    range.set_limit(Limit(5));
+    range.set_reverse(random_.Chance(0.5));
+    range.set_keys_only(random_.Chance(0.3));
+    range.set_count_only(random_.Chance(0.15));
+    range.set_min_create_revision(Revision(0.1));
+    range.set_max_create_revision(Revision(0.1));
+    range.set_min_mod_revision(Revision(0.1));
+    range.set_max_mod_revision(Revision(0.1));
+    if (!range.count_only() && !range.prefix().empty() && random_.Chance(0.4)) {
+      range.set_sort(static_cast<typename Range::Sort>(random_.Below(Range::Sort_ARRAYSIZE)));
+    }
+  }
+
+  // ---- Transactions ----
+
+  v1::TransactionOperation Transaction(bool writes, int level = 1) {
+    v1::TransactionOperation txn;
+    for (uint64_t count = random_.Below(3); count > 0; --count) Comparison(*txn.add_compares());
+    for (uint64_t count = random_.Below(5); count > 0; --count) Operation(writes, level, *txn.add_then());
+    for (uint64_t count = random_.Below(3); count > 0; --count) Operation(writes, level, *txn.add_otherwise());
+    if (level == 1) txn.set_keys_max(Limit(15));
+    if (level == 1) txn.set_bytes_max(Limit(150));
+    return txn;
+  }
+  void Operation(bool writes, int level, v1::Command& operation) {
+    if (level < 4 && random_.Chance(0.15)) {
+      *operation.mutable_txn() = Transaction(writes, level + 1);
+    } else if (writes && random_.Chance(0.05)) {
+      operation.mutable_compare_and_swap()->set_key(Key());
+      operation.mutable_compare_and_swap()->set_expected_absent(true);
+    } else if (writes && random_.Chance(0.6)) {
+      Write(operation);
+    } else if (random_.Chance(0.5)) {
+      operation.mutable_get()->set_key(Key());
+    } else {
+      Bound(*operation.mutable_range());
+      Select(*operation.mutable_range());
+    }
+  }
+  void Comparison(v1::Comparison& comparison) {
+    const std::string key = Key();
+    const v1::KeyValue kv = model_.Get(key);
+    random_.Chance(0.3) ? Bound(comparison) : comparison.set_key(key);
+    const uint64_t kind = random_.Below(7);
+    if (kind <= 1) comparison.set_value(random_.Chance(0.7) ? kv.value() : Value());
+    if (kind == 2) comparison.set_version(Near(kv.version()));
+    if (kind == 3) comparison.set_create_revision(Near(kv.create_revision()));
+    if (kind == 4) comparison.set_mod_revision(Near(kv.mod_revision()));
+    if (kind == 5) comparison.set_lease(Near(kv.lease()));
+    if (kind == 6) comparison.set_exists(random_.Chance(0.5));
+    if (random_.Chance(0.5))
+      comparison.set_relation(static_cast<v1::Comparison::Relation>(random_.Below(kind == 6 ? 2 : 4)));
+  }
+
   Random& random_;
   const KvModel& model_;
 };
@@ -122,6 +198,13 @@ class Dice {
 }  // namespace
 
 v1::Command DrawCommand(Random& random, const KvModel& model) { return Dice(random, model).Command(); }
-v1::RangeRequest DrawRange(Random& random, const KvModel& model) { return Dice(random, model).Range(); }
+
+void ExpectRandomRead(Random& random, const KvModel& model, const kv::View& view) {
+  Dice dice(random, model);
+  const uint64_t kind = random.Below(5);
+  if (kind == 0) return model.ExpectHistory(view, dice.History());
+  if (kind == 1) return model.ExpectRead(view, dice.ReadOnlyTransaction());
+  model.ExpectRange(view, dice.Range());
+}
 
 }  // namespace decree::check

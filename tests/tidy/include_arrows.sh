@@ -66,7 +66,7 @@ check paxos/node 'paxos/(base|core|log|node)/|absl/' "$grpc|$leveldb|$proto"
 check kv 'kv/|decree/v1/|paxos/(base|fs)/|absl/|leveldb/' \
   "$grpc"
 in_kv() {  # ROOM ROOMS-IT-MAY-INCLUDE
-  check "kv/$1" "kv/(($2)/|(limits|key_range)\.h)|decree/v1/|paxos/(base|fs)/|absl/|leveldb/" ""
+  check "kv/$1" "kv/(($2)/|(limits|key_range|transaction_shape)\.h)|decree/v1/|paxos/(base|fs)/|absl/|leveldb/" ""
 }
 in_kv store 'store'
 in_kv keys 'store|keys'
@@ -86,9 +86,9 @@ check rpc/kv "rpc/(loop|peer|kv)/|kv/|paxos/|$shared" "$leveldb"
 check rpc/admin "rpc/(loop|peer|admin)/|kv/|paxos/|$shared" "$leveldb"
 check rpc/options "rpc/options/|rpc/loop/admission\.h|kv/|paxos/|$shared" "$leveldb|grpc"
 check rpc/process "rpc/(process|options)/|$shared" "$leveldb|grpc"
-check rpc/client "rpc/client/|rpc/loop/(event|tag_order)\.h|$shared" "$leveldb"
+check rpc/client "rpc/client/|rpc/loop/(event|tag_order)\.h|kv/transaction_shape\.h|$shared" "$leveldb"
 check rpc/directory "rpc/(directory|options|backup)/|rpc/loop/|rpc/client/client\.h|kv/|paxos/|$shared" "$leveldb|grpc"
 check rpc/backup "rpc/backup/|$shared" "$leveldb|grpc"
-check rpc/cli "rpc/(cli|options|backup)/|rpc/client/(client|range_reader)\.h|kv/(limits|key_range)\.h|$shared" "$leveldb|grpc"
+check rpc/cli "rpc/(cli|options|backup)/|rpc/client/(client|range_reader)\.h|kv/(limits|key_range|transaction_shape)\.h|$shared" "$leveldb|grpc"
 
 exit "$violations"

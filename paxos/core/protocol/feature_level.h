@@ -29,9 +29,11 @@ struct FeatureLevel {
 inline constexpr uint32_t kPipeliningLevel = 2;
 // Since 0.3.0: the state machine has guards, counters, appends, conditional deletes and deletes of ranges.
 inline constexpr uint32_t kGuardsLevel = 3;
+// Since 0.4.0: it has transactions, and so keys that were set at a sub-revision other than 0.
+inline constexpr uint32_t kTransactionsLevel = 4;
 
 // What this program speaks: all levels up to this one.
-inline constexpr uint32_t kSpokenLevel = kGuardsLevel;
+inline constexpr uint32_t kSpokenLevel = kTransactionsLevel;
 
 // kFailedPrecondition: what to install where the cluster has come to this level, and the program is too old for it.
 Status NeedsNewerVersion(const FeatureLevel& level);

@@ -167,7 +167,7 @@ void AddStatus(CLI::App& app, Arguments& arguments) {
           ->expected(0, 1);
   status->callback([&arguments, watch] {
     arguments.run = [&arguments, watch](Client& client) {
-      return Status(client, arguments.output, watch->count() == 0 ? std::nullopt : std::optional(arguments.watch));
+      return ShowStatus(client, arguments.output, watch->count() == 0 ? std::nullopt : std::optional(arguments.watch));
     };
   });
 }

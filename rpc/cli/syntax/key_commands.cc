@@ -9,6 +9,8 @@
 #include "kv/limits.h"
 #include "rpc/cli/ranges.h"
 #include "rpc/cli/syntax/arguments.h"
+#include "rpc/cli/txn/format.h"
+#include "rpc/cli/txn/txn.h"
 #include "rpc/cli/writes.h"
 #include "rpc/options/checks.h"
 
@@ -216,6 +218,29 @@ void AddDelete(CLI::App& app, Arguments& arguments) {
   });
 }
 
+void AddTxn(CLI::App& app, Arguments& arguments) {
+  CLI::App* const txn =
+      AddCommand(app, "txn", "Compares, reads and writes several keys at once: all of it, or nothing",
+                 {"decree txn transfer.txt", "printf 'incr alice -10 --min 0\\nincr bob 10\\n' | decree txn",
+                  "printf 'if missing leader\\nput leader me\\nelse\\nget leader\\nend\\n' | decree txn --json"});
+  txn->footer(StrCat(kTxnFormat, "\n\n", txn->get_footer()));
+  const auto options = std::make_shared<v1::TxnRequest>();
+  txn->add_option("FILE", arguments.file, "Default, or \"-\": standard input");
+  AddGuard(*txn, arguments);
+  AddRead(*txn, arguments.read);
+  AddField(*txn, "--keys-max", *options, &v1::TxnRequest::set_keys_max, "Refuses it if its ranges have more keys")
+      ->check(Between(1, kv::kBudgetKeys));
+  AddField(*txn, "--bytes-max", *options, &v1::TxnRequest::set_bytes_max, "Refuses it if it reads or deletes more")
+      ->check(Between(1, kv::kBudgetBytes));
+  txn->callback([&arguments, options] {
+    options->set_read(arguments.read);
+    arguments.run = [&arguments, options](Client& client) {
+      return Transact(client, arguments.output, arguments.file.empty() ? "-" : arguments.file,
+                      Completed(arguments, *options));
+    };
+  });
+}
+
 // ---- Reads ----
 
 void AddGet(CLI::App& app, Arguments& arguments) {
@@ -287,6 +312,22 @@ void AddCount(CLI::App& app, Arguments& arguments) {
   MakeRange(*count, arguments).set_count_only(true);
 }
 
+void AddHistory(CLI::App& app, Arguments& arguments) {
+  CLI::App* const history = AddCommand(
+      app, "history", "Prints a key's changes, newest first, as REVISION<TAB>put<TAB>VALUE or REVISION<TAB>del",
+      {"decree history colour", "decree history colour --limit 2 --json"});
+  const auto request = std::make_shared<v1::HistoryRequest>();
+  AddKey(*history, *request->mutable_key(), "Up to 4,096 bytes")->required();
+  AddField(*history, "--limit", *request, &v1::HistoryRequest::set_limit, "Ends after so many")->check(AtLeast(1));
+  AddField(*history, "--revision", *request, &v1::HistoryRequest::set_revision, "Leaves out the changes after this one")
+      ->check(AtLeast(1));
+  AddRead(*history, arguments.read);
+  history->callback([&arguments, request] {
+    request->set_read(arguments.read);
+    arguments.run = [&arguments, request](Client& client) { return History(client, arguments.output, *request); };
+  });
+}
+
 }  // namespace
 
 void AddKeyCommands(CLI::App& app, Arguments& arguments) {
@@ -297,8 +338,10 @@ void AddKeyCommands(CLI::App& app, Arguments& arguments) {
   AddIncrement(app, arguments);
   AddMaxAndMin(app, arguments);
   AddAppend(app, arguments);
+  AddTxn(app, arguments);
   AddList(app, arguments);
   AddCount(app, arguments);
+  AddHistory(app, arguments);
 }
 
 }  // namespace decree::rpc::cli

@@ -40,6 +40,24 @@ TEST_F(HostileTest, ThousandsOfRangesThatAreTooLargeHoldNobodyUp) {
   EXPECT_LT(done, 2500) << "the others have waited for them";
 }
 
+TEST_F(HostileTest, TransactionsFullOfRangesOrOfPutsHoldNobodyUp) {
+  std::string ranges;
+  std::string puts;
+  for (int i = 0; i < 128; ++i) ranges += StrCat("then {range {first: 'k", i, "' count_only: true}}");
+  const auto hostile = cluster_.NewClient(Seconds(30));
+  for (int part = 0; part < 100; ++part) {
+    puts.clear();
+    for (int i = 0; i < 128; ++i) puts += StrCat("then {put {key: 'k", i, "/", part, "'}}");
+    ASSERT_TRUE(hostile->Txn(FromText<v1::TxnRequest>(puts)).ok());
+  }
+  const std::vector<v1::TxnRequest> txns{FromText<v1::TxnRequest>(ranges), FromText<v1::TxnRequest>(puts),
+                                         FromText<v1::TxnRequest>(ranges + "otherwise {delete {key: 'k'}}")};
+  const auto done = std::make_shared<std::atomic<int>>(0);
+  for (size_t i = 0; i < 3000; ++i) hostile->Txn(txns[i % txns.size()], [done](const auto&) { ++*done; });
+  ASSERT_TRUE(WaitFor([&] { return *done > 100; }));
+  ExpectOthersServed();
+}
+
 TEST_F(HostileTest, StreamsThatNobodyReadsTakeLittleMemory) {
   for (int i = 0; i < 10; ++i) ASSERT_TRUE(other_->Put(StrCat("k", i), std::string(kMiB, 'x')).ok());
   grpc::ChannelArguments arguments;

@@ -287,6 +287,38 @@ expect 0 decree list many/ --reverse --keys-only && seq -f many/%05g 25000 -1 1 
 expect 4 decree list many/ --sort version && says "too many to sort"
 expect 0 decree del --prefix many/ --yes && says "deleted 25000 keys, in 3 parts"
 
+# ---- Transactions, histories ----
+cat >"$work/transfer" <<'EOF'
+if missing t/frozen
+  incr t/bob 10
+  incr t/alice -10 --min 0
+  list t/
+else
+  get t/frozen
+end
+EOF
+expect 0 decree put t/alice 15
+expect 0 decree txn "$work/transfer" && says "^if: holds" && says "^  incr t/alice: 5" && says $'^    t/bob\t10$'
+expect 4 decree txn "$work/transfer" && says "operation 2: the counter is at 5"
+expect 0 decree get t/bob && prints 10
+expect 0 decree txn <<<'put t/frozen "for now"'
+expect 4 decree txn "$work/transfer" --json && says '"succeeded":false' && says '"value":"for now".*"operation":"get"'
+expect 0 decree txn --read stale <<<'count none/' && says "^count none/: 0 keys"
+expect 4 decree txn --keys-max 2 <<<'del --prefix t/' && says "budget"
+expect 4 decree txn --guard t/frozen@0 <<<'del t/bob' && says "the guard fails"
+expect 2 decree txn <<<$'get a\nput b' && says "standard input:2:6: expected VALUE"
+expect 2 decree txn <<<$'put a 1\ndel a' && says "then 2: an earlier operation writes the same key"
+expect 1 decree txn "$work" && says "cannot be read"
+expect 2 decree txn /dev/zero && says "too long"
+expect 0 decree txn <<<'del --prefix t/' && says "del t/: 3 keys"
+expect 0 decree put t/alice 1
+expect 0 decree history t/alice && [ "$(cut -f2- "$work/out")" = $'put\t1\ndel\nput\t5\nput\t15' ] || fail "history"
+expect 0 decree history t/bob --limit 1 --json && says '"deleted":true' && never_says '"value"'
+expect 3 decree history t/nobody
+for letter in a b c; do head -c 600000 /dev/zero | tr '\0' $letter | decree put t/alice - >/dev/null; done
+expect 0 decree history t/alice --limit 4 && [ "$(cut -f3 "$work/out" | cut -c1 | tr -d '\n')" = cba1 ] || fail "pages"
+expect 0 decree del t/alice
+
 # ---- Alarms (what raises them is tested elsewhere) ----
 expect 0 decree alarm list && says "no alarms"
 expect 0 decree alarm list --json && [ "$(cat "$work/out")" = "[]" ]
@@ -294,9 +326,9 @@ expect 0 decree alarm clear && says "no alarms"
 expect 2 decree alarm
 
 # ---- Upgrades ----
-expect 0 decree upgrade finish --dry-run && says "Nothing was changed" && says "speaks feature level 3"
-expect 0 decree upgrade finish && says "Every member speaks feature level 3"
-expect 0 decree upgrade finish --json && says '"feature_level":3'
+expect 0 decree upgrade finish --dry-run && says "Nothing was changed" && says "speaks feature level 4"
+expect 0 decree upgrade finish && says "Every member speaks feature level 4"
+expect 0 decree upgrade finish --json && says '"feature_level":4'
 expect 2 decree upgrade
 
 # ---- One command takes one slot of the log ----
@@ -307,7 +339,8 @@ expect 0 decree put colour blue
 
 # ---- Every example of every --help is a command that there is ----
 cd "$work"
-for command in alarm put get del cas incr max min append count export health import leader list outcome status; do
+for command in alarm put get del cas incr max min append txn count history export health import leader list outcome \
+  status; do
   "$DECREE_BIN/decree" "$command" --help | sed '1,/^Examples:/d; s/^  //' >"$work/examples"
   [ -s "$work/examples" ] || fail "$command --help has no examples"
   while read -r example; do

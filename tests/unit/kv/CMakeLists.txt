@@ -24,7 +24,9 @@ decree_test(NAME kv_test LABEL unit
     state_machine_test.cc
     store_env_test.cc
     store_test.cc
+    stored_heads_test.cc
     table_check_test.cc
     torn_manifest_test.cc
+    transaction_test.cc
     write_pace_test.cc
   LIBRARIES decree::kv decree_test_support)

@@ -44,7 +44,7 @@ TEST_F(KeyOperationsTest, ARangeGoesInOneRevisionOrNotAtAll) {
   std::vector<std::string> puts;
   for (size_t i = 0; i < kBudgetKeys + 2; ++i) puts.push_back(PutCommand(StrCat("k", i), ""));
   const uint64_t before = kv_.Apply(puts).back().revision();
-  const std::string del = CommandOf("delete_range {prefix: 'k'}");
+  const std::string del = CommandOf("delete_range {prefix: 'k' return_previous: true}");
   // What was read ahead ends before the last key.
   const auto results = kv_.Apply({DeleteCommand("k0"), del, DeleteCommand("k1"), del});
   EXPECT_EQ(results[1].refusal(), v1::CommandResult::REFUSAL_OVER_BUDGET);
@@ -52,10 +52,10 @@ TEST_F(KeyOperationsTest, ARangeGoesInOneRevisionOrNotAtAll) {
   EXPECT_EQ(results[3].revision(), before + 3);
   EXPECT_EQ(kv_.ValueOf("k9999"), "(none)");
 
-  EXPECT_EQ(kv_.machine().view()->DeletedBy(before + 3, kBudgetKeys).value().size(), kBudgetKeys);
+  EXPECT_EQ(kv_.machine().view()->RecordsOf(results[3]).value().size(), kBudgetKeys);
   kv_.ApplyOne(CompactCommand(0));
   while (kv_.RemoveSome()) kv_.Apply({});
-  EXPECT_FALSE(kv_.machine().view()->DeletedBy(before + 3, kBudgetKeys).has_value());
+  EXPECT_FALSE(kv_.machine().view()->RecordsOf(results[3]).has_value());
   kv_.machine().view()->VisitChanges({}, [](const KeyChange& left) { return ADD_FAILURE() << left.key, false; });
 }
 
@@ -65,7 +65,7 @@ TEST_F(KeyOperationsTest, ASingleKeyOfAnySizeIsWithinTheBudget) {
   EXPECT_TRUE(Do("delete_range {end: 'k2'}").changed());
 }
 
-TEST_F(KeyOperationsTest, AllOperationsAndRangesAgreeWithTheModel) {
+TEST_F(KeyOperationsTest, AllOperationsAndReadsAgreeWithTheModel) {
   Random random(1);
   check::KvModel model;
   for (int slot = 0; slot < 2000; ++slot) {
@@ -77,9 +77,9 @@ TEST_F(KeyOperationsTest, AllOperationsAndRangesAgreeWithTheModel) {
     kv_.RemoveSome();
     for (size_t i = 0; i < commands.size(); ++i) {
       model.Follow(commands[i], results[i]);
-      model.ExpectDeleted(*kv_.machine().view(), results[i]);
+      model.ExpectRecords(*kv_.machine().view(), results[i]);
     }
-    for (int i = 0; i < 3; ++i) model.ExpectRange(*kv_.machine().view(), check::DrawRange(random, model));
+    for (int i = 0; i < 5; ++i) check::ExpectRandomRead(random, model, *kv_.machine().view());
   }
 }
 

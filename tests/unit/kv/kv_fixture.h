@@ -174,8 +174,8 @@ class OpenStore {
   v1::CommandResult ApplyOne(const std::string& command) { return Apply({command}).at(0); }
   // The value that the result tells of.
   std::string PreviousOf(const v1::CommandResult& result) {
-    const std::optional<v1::KeyValue> previous = machine_->PreviousOf(result);
-    return previous.has_value() ? previous->value() : "(none)";
+    const Records records = machine_->view()->RecordsOf(result).value_or(Records());
+    return records.empty() ? "(none)" : records.front().value();
   }
 
   std::string ValueOf(const std::string& key) {

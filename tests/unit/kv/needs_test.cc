@@ -25,6 +25,9 @@ TEST(NeedsTest, KeysAreFoundInTheBytes) {
       CommandOf("guard {key: 'lock'} compare_and_swap {key: 'k' value: 'v' expected_value: 'older'}");
   EXPECT_EQ(LookupsOf(swap), "lock[0,0)k[5,6)");
   for (size_t size = 0; size < swap.size(); ++size) LookupsOf(swap.substr(0, size));  // No byte behind it is read.
+  EXPECT_EQ(LookupsOf(CommandOf("txn {compares {key: 'a' value: 'old'} then {get {key: 'b'}}"
+                                "otherwise {txn {then {counter {key: 'c'}}}}}")),
+            "a[3,4)b[0,0)c[0,21)");
   EXPECT_EQ(LookupsOf(OpenSessionCommand()), "");
   EXPECT_EQ(LookupsOf("\xff\xff\xff\xff"), "");
 }
@@ -35,6 +38,9 @@ TEST(NeedsTest, WhoAsksForLessIsChargedLess) {
   EXPECT_EQ(work("append {}"), kValueBytesMax);
   EXPECT_EQ(work("append {length_max: 100}"), 100u);
   EXPECT_LT(work("delete_range {keys_max: 1}"), work("delete_range {}"));
+  EXPECT_EQ(work("txn {compares {key: 'k' value: 'v'} then {put {}} otherwise {get {}}}"), 0u);
+  EXPECT_EQ(work("txn {compares {key: 'k' relation: RELATION_LESS value: ''} bytes_max: 100}"), 100u);
+  EXPECT_LT(work("txn {then {range {}} keys_max: 1}"), work("txn {otherwise {range {}}}"));
 }
 
 TEST(NeedsTest, SlotsWithMuchWorkAreNotAppliedTogether) {

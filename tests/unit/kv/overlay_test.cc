@@ -36,12 +36,12 @@ class OverlayTest : public BareStoreTest {
 TEST_F(OverlayTest, ACommandSeesWhatThoseBeforeItHaveDoneAndOthersSeeItWhenFlushed) {
   EXPECT_EQ(overlay_.CountersOf("k"), std::nullopt);
   overlay_.Change("k", Record(2, 1, "a"));
-  EXPECT_EQ(overlay_.RecordOf("k")->value, "a");
+  EXPECT_EQ(overlay_.ValueOf("k"), "a");
   EXPECT_EQ(overlay_.CountersOf("k")->version, 1u);
   EXPECT_EQ(newest_.RecordOf("k"), std::nullopt);
   overlay_.Flush();
   EXPECT_EQ(newest_.RecordOf("k")->value, "a");
-  EXPECT_EQ(overlay_.RecordOf("k")->value, "a") << "from the store";
+  EXPECT_EQ(overlay_.ValueOf("k"), "a") << "from the store";
   EXPECT_EQ(overlay_.bytes(), 0u);
 }
 
@@ -49,7 +49,7 @@ TEST_F(OverlayTest, ADeletedKeyIsGoneAtOnceAndItsChangesStay) {
   overlay_.Change("k", Record(2, 1, "a"));
   overlay_.Change("k", Deletion(3));
   EXPECT_EQ(overlay_.CountersOf("k"), std::nullopt);
-  EXPECT_EQ(overlay_.RecordOf("k"), std::nullopt);
+  EXPECT_EQ(overlay_.CountersOf("k"), std::nullopt);
   overlay_.Flush();
   EXPECT_EQ(writes_.Get(HeadKey("k")), std::nullopt);
   EXPECT_EQ(newest_.CountersOf("k"), std::nullopt);
@@ -85,7 +85,8 @@ TEST_F(OverlayTest, ARangeHasTheKeysOfTheStoreOfEarlierBatchesAndOfThisOne) {
   overlay_.Change("d", Record(6, 1, "new"));
   overlay_.Change("e", Record(7, 1, "beyond"));
   std::string keys;
-  overlay_.VisitRange({.first = "a", .end = "e"}, [&](const Head& head) { return !(keys += head.key).empty(); });
+  overlay_.VisitRange({.first = "a", .end = "e"},
+                      [&](const std::string& key, const KeyCounters&) { return !(keys += key).empty(); });
   EXPECT_EQ(keys, "acd");
 }
 

@@ -102,7 +102,7 @@ TEST_F(StateMachineTest, ASwapComparesTheValue) {
   EXPECT_FALSE(result.changed());
   EXPECT_EQ(result.revision(), 2u);
   EXPECT_EQ(kv_->PreviousOf(result), "old");
-  EXPECT_EQ(kv_->machine().PreviousOf(result)->version(), 1u);
+  EXPECT_EQ(kv_->machine().view()->RecordsOf(result).value().at(0).version(), 1u);
   result = Swap([](auto& swap) { swap.set_expected_value("old"); });
   EXPECT_TRUE(result.changed());
   EXPECT_EQ(result.version(), 2u);
@@ -265,7 +265,7 @@ class Model {
   }
 
   // Carries the command out, and checks what the machine has answered.
-  void Expect(const std::string& bytes, const v1::CommandResult& result, const StateMachine& machine) {
+  void Expect(const std::string& bytes, const v1::CommandResult& result, StateMachine& machine) {
     v1::Command command;
     ASSERT_TRUE(command.ParseFromString(bytes));
     ASSERT_EQ(result.refusal(), v1::CommandResult::REFUSAL_NONE);
@@ -319,12 +319,13 @@ class Model {
     ASSERT_TRUE(result.changed());
     Note(key, std::move(record));
   }
-  void ExpectPrevious(const std::string& key, bool told, const v1::CommandResult& result, const StateMachine& machine) {
+  void ExpectPrevious(const std::string& key, bool told, const v1::CommandResult& result, StateMachine& machine) {
     ASSERT_EQ(result.found(), keys_[key].has_value());
-    const std::optional<v1::KeyValue> previous = machine.PreviousOf(result);
-    ASSERT_EQ(previous.has_value(), told && result.found());
-    if (!previous.has_value()) return;
-    ASSERT_EQ(previous->SerializeAsString(), ToKeyValue(key, *keys_[key]).SerializeAsString());
+    std::optional<Records> records;
+    if (!machine.RecordsFromMemory(result, records)) records = machine.view()->RecordsOf(result);
+    ASSERT_EQ(records.value().size(), told && result.found() ? 1u : 0u);
+    if (records->empty()) return;
+    ASSERT_EQ(records->front().SerializeAsString(), ToKeyValue(key, *keys_[key]).SerializeAsString());
   }
   bool Matches(const v1::CompareAndSwapOperation& swap) {
     const std::optional<KeyRecord>& head = keys_[swap.key()];

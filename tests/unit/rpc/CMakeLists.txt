@@ -10,6 +10,7 @@ decree_test(NAME rpc_test LABEL unit
     cli/health_test.cc
     cli/import_reader_test.cc
     cli/line_format_test.cc
+    cli/txn_format_test.cc
     client/attempt_error_test.cc
     client/client_parts_test.cc
     client/client_test.cc

@@ -108,6 +108,11 @@ TEST_F(KvServiceTest, WhatOlderMembersWouldNotUnderstandIsNotProposed) {
   v1::AddRequest add;
   add.set_key("k");
   EXPECT_THAT(Ask<v1::CounterResponse>("Add", add).status.error_message(), HasSubstr("decree upgrade finish"));
+  v1::TxnRequest txn;
+  txn.add_then()->mutable_get()->set_key("k");
+  EXPECT_TRUE(Ask<v1::TxnResponse>("Txn", txn).response.succeeded()) << "it does not go into the log";
+  txn.add_then()->mutable_put()->set_key("k");
+  EXPECT_THAT(Ask<v1::TxnResponse>("Txn", txn).status.error_message(), HasSubstr("needs feature level 4"));
   v1::PutIfAbsentRequest create;
   create.set_key("k");
   EXPECT_TRUE(Ask<v1::PutIfAbsentResponse>("PutIfAbsent", create).response.created()) << "in the log it is a swap";
@@ -115,7 +120,8 @@ TEST_F(KvServiceTest, WhatOlderMembersWouldNotUnderstandIsNotProposed) {
 
 uint64_t ReadBeside() {
   const auto counts = RareCase::Counts();
-  return counts.at("a get was read beside the loop") + counts.at("a previous record was read beside the loop");
+  return counts.at("a get was read beside the loop") +
+         counts.at("the records of a write's answer were read beside the loop");
 }
 
 TEST_F(KvServiceTest, WhatIsNotInMemoryIsReadBesideTheLoop) {

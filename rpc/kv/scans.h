@@ -1,12 +1,14 @@
 #pragma once
-// Reads ranges for clients, on a thread beside the loop and one page at a time. Clients take turns, also between the
-// pages of a stream and the parts of a long count. A page is read only when there is room to send it.
+// Serves the reads that may take long: ranges, histories and transactions. They are read from a view, on a thread
+// beside the loop and one page at a time. Clients take turns, also between the pages of a stream and the parts of a
+// long count. A page is read only when there is room to send it.
 //
 // For the loop's thread.
 
 #include <functional>
 
 #include "decree/v1/kv.pb.h"
+#include "decree/v1/log.pb.h"
 #include "kv/state_machine.h"
 #include "rpc/kv/fair_line.h"
 #include "rpc/kv/leadership.h"
@@ -17,21 +19,30 @@
 namespace decree::rpc {
 
 using RangeCall = CallPtr<v1::RangeRequest, v1::RangeResponse>;
+using HistoryCall = CallPtr<v1::HistoryRequest, v1::HistoryResponse>;
+using TxnCall = CallPtr<v1::TxnRequest, v1::TxnResponse>;
 
-class Ranges {
+class Scans {
  public:
   // Sends the call's response as a page that is not the last, like `StreamedCall::SendPart`.
   using SendPart = std::function<void(std::function<void()> then)>;
 
   // All references must outlive this object.
-  Ranges(EventLoop& loop, kv::StateMachine& machine, const Leadership& leadership)
+  Scans(EventLoop& loop, kv::StateMachine& machine, const Leadership& leadership)
       : loop_(loop), machine_(machine), leadership_(leadership), thread_(loop) {}
 
-  // Answers a call for which the state may be read: with one page, or with all if there is `send_part`.
+  // These answer a call for which the state may be read. A range gets one page, or all if there is `send_part`.
   void Answer(RangeCall call, SendPart send_part);
+  void Answer(HistoryCall call);
+  // `command` was made of the request, and only reads.
+  void Answer(TxnCall call, v1::Command command);
 
  private:
-  class Reading;
+  template <typename Request, typename Response>
+  class Scan;
+  class RangeScan;
+  class HistoryScan;
+  class TxnScan;
 
   // While one page is read, the next is ready.
   static constexpr size_t kPagesAtOnce = 2;

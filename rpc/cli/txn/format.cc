@@ -1,0 +1,91 @@
+#include "rpc/cli/txn/format.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "kv/limits.h"
+#include "rpc/cli/txn/statements.h"
+#include "rpc/cli/txn/words.h"
+
+namespace decree::rpc::cli {
+namespace {
+
+// The cluster names its exact limits; these keep a text from taking all memory here.
+constexpr size_t kStatementsMax = 8 * kv::kOperationsMax;
+
+class Parser {
+ public:
+  Status Add(Words words) {
+    if (words.empty()) return OkStatus();
+    if (++statements_ > kStatementsMax) {
+      return words.Error(
+          StrCat("there are too many lines; a transaction has up to ", kv::kOperationsMax, " operations"));
+    }
+    RETURN_IF_ERROR(AddStatement(words));
+    return words.End();
+  }
+
+  StatusOr<v1::TxnRequest> Finish() {
+    if (!open_.empty()) return open_.back().lacks_end;
+    if (whole_.then().empty()) return absl::InvalidArgumentError("1:1: there is no operation");
+    if (whole_.then_size() == 1 && whole_.then(0).has_txn()) return whole_.then(0).txn();
+    return std::move(whole_);
+  }
+
+ private:
+  // An `if` whose `end` has not come yet.
+  struct Open {
+    v1::TxnRequest* txn = nullptr;
+    Status lacks_end;
+    bool has_else = false;
+  };
+
+  Status AddStatement(Words& words) {
+    if (words.Take("if")) return AddIf(words);
+    if (words.Take("and")) {
+      if (open_.empty() || open_.back().has_else || !open_.back().txn->then().empty()) {
+        return words.Error("an and stands right after an if, or after another and");
+      }
+      return ParseCompare(words, *open_.back().txn->add_compares());
+    }
+    if (words.Take("else")) {
+      if (open_.empty() || std::exchange(open_.back().has_else, true)) return words.Error("this else has no if");
+      return OkStatus();
+    }
+    if (!words.Take("end")) return ParseOperation(words, NextOperation());
+    if (open_.empty()) return words.Error("this end has no if");
+    open_.pop_back();
+    return OkStatus();
+  }
+
+  Status AddIf(Words& words) {
+    if (open_.size() == kv::kDepthMax) return words.Error(StrCat("a transaction has up to ", kv::kDepthMax, " levels"));
+    open_.push_back({.txn = NextOperation().mutable_txn(), .lacks_end = words.Error("this if has no end")});
+    return ParseCompare(words, *open_.back().txn->add_compares());
+  }
+
+  v1::TxnOperation& NextOperation() {
+    if (open_.empty()) return *whole_.add_then();
+    return open_.back().has_else ? *open_.back().txn->add_otherwise() : *open_.back().txn->add_then();
+  }
+
+  v1::TxnRequest whole_;
+  std::vector<Open> open_;
+  size_t statements_ = 0;
+};
+
+}  // namespace
+
+StatusOr<v1::TxnRequest> ParseTxn(std::string_view text) {
+  Parser parser;
+  for (size_t line = 1; !text.empty(); ++line) {
+    const size_t end = std::min(text.find('\n'), text.size());
+    ASSIGN_OR_RETURN(Words words, Words::Split(text.substr(0, end), line));
+    RETURN_IF_ERROR(parser.Add(std::move(words)));
+    text.remove_prefix(std::min(end + 1, text.size()));
+  }
+  return parser.Finish();
+}
+
+}  // namespace decree::rpc::cli

@@ -1,0 +1,14 @@
+#pragma once
+// `decree txn`: reads a transaction as text (format.h), and prints what it has done.
+
+#include <string>
+
+#include "rpc/cli/commands.h"
+#include "rpc/client/client.h"
+
+namespace decree::rpc::cli {
+
+// `file`: "-" is standard input. `options` has the header, the read mode and the budget.
+int Transact(Client& client, const Output& output, const std::string& file, const v1::TxnRequest& options);
+
+}  // namespace decree::rpc::cli

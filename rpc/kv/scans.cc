@@ -1,0 +1,179 @@
+#include "rpc/kv/scans.h"
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "kv/range_query.h"
+#include "kv/transaction_query.h"
+#include "rpc/kv/answers.h"
+#include "rpc/loop/caller_address.h"
+#include "rpc/range_pages.h"
+
+namespace decree::rpc {
+namespace {
+
+// A view keeps what compactions have removed on the disk. After so long a scan goes on with a new one, if that still
+// has its revision.
+constexpr Duration kViewTimeMax = Seconds(300);
+
+template <typename Request, typename Response>
+std::optional<Failure> ReadPage(const kv::View& view, Call<Request, Response>& call) {
+  call.response().set_read(call.request().read());
+  const Status status = kv::ReadPage(view, call.request(), call.response());
+  if (status.ok()) return std::nullopt;
+  Failure failure = NotExecuted(ToGrpc(status).error_code(), std::string(status.message()));
+  if (absl::IsFailedPrecondition(status)) failure.detail.set_reason(v1::ErrorDetail::REASON_OVER_BUDGET);
+  return failure;
+}
+
+}  // namespace
+
+// One call, over all its pages. Whatever it waits for holds a reference to it.
+template <typename Request, typename Response>
+class Scans::Scan : public std::enable_shared_from_this<Scan<Request, Response>> {
+ public:
+  Scan(Scans& scans, CallPtr<Request, Response> call)
+      : call_(std::move(call)), scans_(scans), view_timer_(scans.loop_.timers(), [this] { view_.reset(); }) {}
+  virtual ~Scan() = default;
+
+  // It holds no room while it stands in line.
+  void AwaitTurn() {
+    scans_.line_.Enter(ClientOf(call_->caller()), 1, [self = this->shared_from_this()] { return self->OnTurn(); });
+  }
+
+ protected:
+  // Fills in the response, but for its header. It runs beside the loop.
+  virtual std::optional<Failure> Read(const kv::View& view) = 0;
+  virtual void OnPage() { call_->Finish(); }
+
+  const CallPtr<Request, Response> call_;
+
+ private:
+  // False if it makes no use of its turn.
+  bool OnTurn() {
+    if (call_->taker().HasRoom(Budget::Size::kLarge)) return BeginPage(/*has_turn=*/true);
+    // The line goes on without it. There is not much room, so few pages come back at once.
+    call_->taker().Await(Budget::Size::kLarge, call_->answer_by(), [self = this->shared_from_this()](bool has_room) {
+      if (!has_room) return self->call_->Fail(NoRoomForRead());
+      self->BeginPage(/*has_turn=*/false);
+    });
+    return false;
+  }
+
+  // False if the call has failed instead.
+  bool BeginPage(bool has_turn) {
+    if (const std::optional<Failure> failure = FindObstacle()) {
+      call_->Fail(*failure);
+      return false;
+    }
+    if (view_ == nullptr) {
+      view_ = scans_.machine_.view();
+      view_timer_.Set(scans_.loop_.RoughlyNow() + kViewTimeMax);
+    }
+    Budget::Piece room = call_->taker().Charge(kv::kBudgetBytes);
+    room.Excuse();  // The client can take nothing before it is read.
+    call_->Hold(std::move(room));
+    const kv::State& state = view_->state();
+    FillHeader(scans_.leadership_.self(), state.revision, state.epoch, *call_->response().mutable_header());
+    scans_.thread_.Run([this, view = view_] { failure_ = Read(*view); },
+                       [self = this->shared_from_this(), has_turn] {
+                         self->failure_.has_value() ? self->call_->Fail(*self->failure_) : self->OnPage();
+                         if (has_turn) self->scans_.line_.OnEnded(1);
+                       });
+    return true;
+  }
+
+  std::optional<Failure> FindObstacle() const {
+    if (call_->IsGone() || scans_.loop_.RoughlyNow() >= call_->answer_by()) {
+      return NotExecuted(grpc::StatusCode::DEADLINE_EXCEEDED,
+                         StrCat("this or other ranges were read until the deadline had passed", kNotServed));
+    }
+    // Meanwhile the state may have been given up, or found to be wrong.
+    if (!scans_.leadership_.MayServe()) return scans_.leadership_.NoMember();
+    if constexpr (requires { call_->request().revision(); }) {
+      const uint64_t asked = call_->request().revision();
+      const uint64_t newest = scans_.machine_.state().revision;
+      if (asked > newest && call_->request().read() == v1::READ_MODE_STALE) {
+        return NotExecuted(grpc::StatusCode::UNAVAILABLE,
+                           StrCat("revision ", asked, " is not made yet here, where the newest is ", newest,
+                                  "; this node may be behind"));
+      }
+    }
+    return std::nullopt;
+  }
+
+  Scans& scans_;
+  std::shared_ptr<const kv::View> view_;
+  Timer view_timer_;
+  std::optional<Failure> failure_;  // of the last page
+};
+
+// The call's request is that for the next page.
+class Scans::RangeScan final : public Scan<v1::RangeRequest, v1::RangeResponse> {
+ public:
+  RangeScan(Scans& scans, RangeCall call, SendPart send_part)
+      : Scan(scans, std::move(call)), send_part_(std::move(send_part)) {}
+
+ private:
+  std::optional<Failure> Read(const kv::View& view) override { return ReadPage(view, *call_); }
+
+  void OnPage() override {
+    if (call_->request().count_only()) return OnCounted();
+    if (send_part_ == nullptr || !ContinueWithinLimit(call_->response(), call_->request())) return call_->Finish();
+    send_part_([self = shared_from_this()] { self->AwaitTurn(); });
+  }
+
+  void OnCounted() {
+    v1::RangeResponse& part = call_->response();
+    counted_ += part.count();
+    if (!ContinueWithinLimit(part, call_->request())) {
+      part.set_count(counted_);
+      return call_->Finish();
+    }
+    part.Clear();
+    call_->Hold({});
+    AwaitTurn();
+  }
+
+  const SendPart send_part_;
+  uint64_t counted_ = 0;
+};
+
+class Scans::HistoryScan final : public Scan<v1::HistoryRequest, v1::HistoryResponse> {
+ public:
+  using Scan::Scan;
+
+ private:
+  std::optional<Failure> Read(const kv::View& view) override { return ReadPage(view, *call_); }
+};
+
+class Scans::TxnScan final : public Scan<v1::TxnRequest, v1::TxnResponse> {
+ public:
+  TxnScan(Scans& scans, TxnCall call, v1::Command command)
+      : Scan(scans, std::move(call)), command_(std::move(command)) {}
+
+ private:
+  std::optional<Failure> Read(const kv::View& view) override {
+    const v1::CommandResult result = kv::ReadTransaction(view, std::move(command_));
+    if (result.refusal() != v1::CommandResult::REFUSAL_NONE) return RefusalOf(result);
+    FillResponse(result, call_->response());
+    TellRecords(result, view.RecordsOf(result), call_->response());
+    return std::nullopt;
+  }
+
+  v1::Command command_;
+};
+
+void Scans::Answer(RangeCall call, SendPart send_part) {
+  std::make_shared<RangeScan>(*this, std::move(call), std::move(send_part))->AwaitTurn();
+}
+
+void Scans::Answer(HistoryCall call) { std::make_shared<HistoryScan>(*this, std::move(call))->AwaitTurn(); }
+
+void Scans::Answer(TxnCall call, v1::Command command) {
+  std::make_shared<TxnScan>(*this, std::move(call), std::move(command))->AwaitTurn();
+}
+
+}  // namespace decree::rpc
