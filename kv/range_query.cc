@@ -29,9 +29,10 @@ class RangeQuery {
     const auto visit = [this](std::string_view key, KeyRecord record) {
       return !Matches(record.counters) || Take(key, std::move(record));
     };
-    ASSIGN_OR_RETURN(std::optional<std::string> next,
-                     view_.Scan(RangeOf(request_), page_.revision(), visit,
-                                {.is_reverse = request_.reverse(), .needs_value = needs_value}));
+    // All pages but the first name a revision.
+    const ScanOptions options{
+        .is_reverse = request_.reverse(), .needs_value = needs_value, .fills_cache = request_.revision() == 0};
+    ASSIGN_OR_RETURN(std::optional<std::string> next, view_.Scan(RangeOf(request_), page_.revision(), visit, options));
     if (next.has_value()) page_.set_next(*std::move(next));
     return OkStatus();
   }

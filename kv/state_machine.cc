@@ -74,7 +74,7 @@ bool StateMachine::RecordsFromMemory(const v1::CommandResult& result, std::optio
 }
 
 std::shared_ptr<const View> StateMachine::view() {
-  if (view_ == nullptr) view_ = std::make_shared<const View>(state_, CurrentStore().TakeSnapshot());
+  if (view_ == nullptr) view_ = std::make_shared<const View>(state_, CurrentStore().TakeSnapshot(), newest_->cache());
   return view_;
 }
 

@@ -49,7 +49,8 @@ Status View::CheckReadable(uint64_t revision) const {
 StatusOr<std::optional<std::string>> View::Scan(const KeyRange& range, uint64_t revision, const RangeVisitor& visit,
                                                 const ScanOptions& options) const {
   RETURN_IF_ERROR(CheckReadable(revision));
-  return ScanRange(*snapshot_, range, revision == state_.revision ? kNewestRevision : revision, visit, options);
+  return ScanRange(*snapshot_, *cache_, range, revision == state_.revision ? kNewestRevision : revision, visit,
+                   options);
 }
 
 KeyRecord View::RecordWith(std::string_view key, const KeyCounters& counters) const {

@@ -14,6 +14,7 @@
 #include "decree/v1/log.pb.h"
 #include "kv/history/range_scan.h"
 #include "kv/keys/key_record.h"
+#include "kv/keys/record_cache.h"
 #include "kv/state.h"
 #include "kv/store/store.h"
 #include "paxos/base/ids.h"
@@ -27,8 +28,8 @@ using Records = std::vector<v1::KeyValue>;
 // Thread-safe. Must not outlive the store.
 class View {
  public:
-  View(const State& state, std::unique_ptr<const Store::Snapshot> snapshot)
-      : state_(state), snapshot_(std::move(snapshot)) {}
+  View(const State& state, std::unique_ptr<const Store::Snapshot> snapshot, std::shared_ptr<RecordCache> cache)
+      : state_(state), snapshot_(std::move(snapshot)), cache_(std::move(cache)) {}
 
   const State& state() const { return state_; }
   const std::shared_ptr<const Store::Snapshot>& snapshot() const { return snapshot_; }
@@ -53,6 +54,7 @@ class View {
 
   const State state_;
   const std::shared_ptr<const Store::Snapshot> snapshot_;
+  const std::shared_ptr<RecordCache> cache_;
 };
 
 // The record as clients see it.

@@ -42,7 +42,7 @@ twice timeout 300 "$thread/bin/rpc_test" --gtest_brief=1 \
 # The memory that the sanitizer itself takes is no reason to reset connections.
 export DECREED=$thread/bin/decreed DECREED_MEMORY=64GiB
 twice timeout 600 "$build/bin/cluster_test" --gtest_brief=1 \
-  --gtest_filter='HandOverTest.*:StandardServicesTest.*:ClusterTest.Sigterm*:SessionTest.Old*:RangeTest.Pages*:PipelineTest.*:-HandOverTest.*AtOnce'
+  --gtest_filter='HandOverTest.*:StandardServicesTest.*:ClusterTest.Sigterm*:SessionTest.Old*:RangeTest.Pages*:TransactionTest.A*:PipelineTest.*:-HandOverTest.*AtOnce'
 if compgen -G "$reports/report*" >/dev/null; then
   cat "$reports"/report*
   failed=1

@@ -1,5 +1,7 @@
 #include "kv/history/range_scan.h"
 
+#include <utility>
+
 #include "kv/keys/key_codec.h"
 #include "kv/keys/record_reader.h"
 
@@ -21,8 +23,14 @@ class ChangeSource {
 
 class RangeScan {
  public:
-  RangeScan(const Store::Snapshot& snapshot, const KeyRange& range, uint64_t revision, const ScanOptions& options)
-      : range_(range), revision_(revision), options_(options), changes_(snapshot), heads_(snapshot.NewCursor()) {
+  RangeScan(const Store::Snapshot& snapshot, RecordCache& cache, const KeyRange& range, uint64_t revision,
+            const ScanOptions& options)
+      : range_(range),
+        revision_(revision),
+        options_(options),
+        changes_(snapshot),
+        cache_(cache),
+        heads_(snapshot.NewCursor()) {
     if (revision != kNewestRevision) signposts_ = snapshot.NewCursor();
     if (options.is_reverse) {
       heads_.SeekBefore(range.end.empty() ? HeadsEnd() : HeadKey(range.end));
@@ -69,7 +77,7 @@ class RangeScan {
   std::optional<KeyRecord> RecordThen() {
     std::optional<KeyCounters> head;
     if (has_head_) head = RequireKeyCounters(heads_.value());
-    if (IsUnchanged(head) && !options_.needs_value(*head)) return KeyRecord{.counters = *head};
+    if (IsUnchanged(head)) return options_.needs_value(*head) ? RecordOf(*head) : KeyRecord{.counters = *head};
     for (std::optional<Revision> at = ChainBegin(head); at.has_value(); ++steps_) {
       KeyRecord record = ReadChange(changes_, key_, *at);
       steps_ += record.value.size() / kStepBytes;
@@ -81,9 +89,17 @@ class RangeScan {
     return std::nullopt;
   }
 
+  KeyRecord RecordOf(const KeyCounters& head) {
+    steps_ += head.value_bytes / kStepBytes;
+    if (std::optional<KeyRecord> cached = cache_.FindAt(key_, head.modified)) return *std::move(cached);
+    std::string change = ReadChangeBytes(changes_, head.modified);
+    KeyRecord record = RequireChangeOf(key_, change);
+    if (options_.fills_cache) cache_.Offer(std::move(change));
+    return record;
+  }
+
   // The change from which to follow the chain back; nothing if the key did not exist.
   std::optional<Revision> ChainBegin(const std::optional<KeyCounters>& head) {
-    if (IsUnchanged(head)) return head->modified;
     if (has_signpost_) {
       signposts_->Seek(SignpostKey(key_, {.main = revision_, .sub = Revision::kLastSub}));
       if (signposts_->valid() && signposts_->key() < SignpostsEnd(key_)) return RevisionOfSignpost(signposts_->key());
@@ -110,6 +126,7 @@ class RangeScan {
   const uint64_t revision_;
   const ScanOptions& options_;
   const ChangeSource changes_;
+  RecordCache& cache_;
   Store::Cursor heads_;
   std::optional<Store::Cursor> signposts_;  // for older revisions
   size_t steps_ = 0;
@@ -122,9 +139,9 @@ class RangeScan {
 
 }  // namespace
 
-std::optional<std::string> ScanRange(const Store::Snapshot& snapshot, const KeyRange& range, uint64_t revision,
-                                     const RangeVisitor& visit, const ScanOptions& options) {
-  return RangeScan(snapshot, range, revision, options).Run(visit);
+std::optional<std::string> ScanRange(const Store::Snapshot& snapshot, RecordCache& cache, const KeyRange& range,
+                                     uint64_t revision, const RangeVisitor& visit, const ScanOptions& options) {
+  return RangeScan(snapshot, cache, range, revision, options).Run(visit);
 }
 
 }  // namespace decree::kv

@@ -14,6 +14,7 @@
 
 #include "kv/key_range.h"
 #include "kv/keys/key_record.h"
+#include "kv/keys/record_cache.h"
 #include "kv/store/store.h"
 
 namespace decree::kv {
@@ -22,6 +23,8 @@ struct ScanOptions {
   bool is_reverse = false;
   // Whether the visitor needs the value of a key with these counters. If not, its record may come without.
   std::function<bool(const KeyCounters&)> needs_value = [](const KeyCounters&) { return true; };
+  // Whether what it reads is offered to the cache. A long scan must not push out what others read often.
+  bool fills_cache = false;
 };
 
 // Stands for the snapshot's own revision, which is read faster: heads tell all.
@@ -36,7 +39,7 @@ using RangeVisitor = std::function<bool(std::string_view key, KeyRecord record)>
 
 // Visits the keys of the range that existed at `revision`, in order. Returns the `first` of what is left of the range,
 // or in reverse its `end`; nothing if nothing is left.
-std::optional<std::string> ScanRange(const Store::Snapshot& snapshot, const KeyRange& range, uint64_t revision,
-                                     const RangeVisitor& visit, const ScanOptions& options);
+std::optional<std::string> ScanRange(const Store::Snapshot& snapshot, RecordCache& cache, const KeyRange& range,
+                                     uint64_t revision, const RangeVisitor& visit, const ScanOptions& options);
 
 }  // namespace decree::kv

@@ -14,7 +14,9 @@ constexpr char kDiffers[] = "what is known of a key in memory differs";
 }  // namespace
 
 NewestRecords::NewestRecords(const StagedWrites& store, const MemoryOptions& options)
-    : store_(store), index_(options.key_index_bytes), cache_(options.record_cache_bytes) {
+    : store_(store),
+      index_(options.key_index_bytes),
+      cache_(std::make_shared<RecordCache>(options.record_cache_bytes)) {
   index_.Load(store.store());
 }
 
@@ -37,7 +39,7 @@ bool NewestRecords::CountersFromMemory(std::string_view key, std::optional<KeyCo
 }
 
 KeyRecord NewestRecords::RecordWith(std::string_view key, const KeyCounters& counters) {
-  std::optional<KeyRecord> record = cache_.Find(key);
+  std::optional<KeyRecord> record = cache_->Find(key);
   if (!record.has_value()) return Keep(key, counters, ReadChangeBytes(store_, counters.modified));
   CHECK(record->counters == counters) << kDiffers;
   return *std::move(record);
@@ -52,7 +54,7 @@ std::optional<KeyRecord> NewestRecords::RecordOf(std::string_view key) {
 }
 
 bool NewestRecords::RecordFromMemory(std::string_view key, std::optional<KeyRecord>& record) {
-  record = cache_.Find(key);
+  record = cache_->Find(key);
   if (record.has_value()) return true;
   std::optional<KeyCounters> counters;
   if (!CountersFromMemory(key, counters)) return false;
@@ -67,13 +69,13 @@ bool NewestRecords::RecordFromMemory(std::string_view key, std::optional<KeyReco
 KeyRecord NewestRecords::Keep(std::string_view key, const KeyCounters& counters, std::string change) {
   KeyRecord record = RequireChangeOf(key, change);
   CHECK(record.counters == counters) << kDiffers;
-  cache_.Set(std::move(change));
+  cache_->Set(std::move(change));
   return record;
 }
 
 void NewestRecords::Set(std::string_view key, const std::optional<KeyCounters>& counters) {
   index_.Set(key, counters);
-  cache_.Forget(key);
+  cache_->Forget(key);
 }
 
 }  // namespace decree::kv

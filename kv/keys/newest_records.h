@@ -4,6 +4,7 @@
 // Not thread-safe.
 
 #include <cstddef>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -38,6 +39,8 @@ class NewestRecords {
   // until it is read: most values are written more often than they are read at this node, and LevelDB still has them in
   // memory anyway.
   void Set(std::string_view key, const std::optional<KeyCounters>& counters);
+  // For views to share.
+  const std::shared_ptr<RecordCache>& cache() const { return cache_; }
 
  private:
   // Keeps the change in memory that gave the key these counters.
@@ -45,7 +48,7 @@ class NewestRecords {
 
   const StagedWrites& store_;
   KeyIndex index_;
-  RecordCache cache_;
+  const std::shared_ptr<RecordCache> cache_;
 };
 
 }  // namespace decree::kv

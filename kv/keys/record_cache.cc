@@ -18,26 +18,56 @@ size_t RecordCache::Hash::operator()(std::string_view key) const { return absl::
 
 size_t RecordCache::BytesOf(const Entry& entry) { return kEntryOverheadBytes + entry.change.size(); }
 
+RecordCache::Entry RecordCache::EntryOf(std::string change, bool is_current) {
+  const std::string_view key = KeyOfChange(change);
+  const auto key_at = static_cast<uint16_t>(key.data() - change.data());
+  return {.change = std::move(change),
+          .key_at = key_at,
+          .key_size = static_cast<uint16_t>(key.size()),
+          .is_current = is_current};
+}
+
 std::optional<KeyRecord> RecordCache::Find(std::string_view key) {
+  const std::lock_guard lock(mutex_);
   const auto found = positions_.find(key);
-  if (found == positions_.end()) return std::nullopt;
-  const Position position = *found;
-  entries_.splice(entries_.begin(), entries_, position);
-  return RequireChangeOf(key, position->change);
+  if (found == positions_.end() || !(*found)->is_current) return std::nullopt;
+  entries_.splice(entries_.begin(), entries_, *found);
+  return RequireChangeOf(key, (*found)->change);
 }
 
 void RecordCache::Set(std::string change) {
-  const std::string_view key = KeyOfChange(change);
-  Forget(key);
-  const size_t key_at = static_cast<size_t>(key.data() - change.data());
-  entries_.push_front({.change = std::move(change), .key_at = key_at, .key_size = key.size()});
-  bytes_ += BytesOf(entries_.front());
-  positions_.insert(entries_.begin());
-  while (bytes_ > bytes_max_) Remove(std::prev(entries_.end()));
+  const std::lock_guard lock(mutex_);
+  Add(EntryOf(std::move(change), /*is_current=*/true));
 }
 
 void RecordCache::Forget(std::string_view key) {
+  const std::lock_guard lock(mutex_);
   if (const auto found = positions_.find(key); found != positions_.end()) Remove(*found);
+}
+
+std::optional<KeyRecord> RecordCache::FindAt(std::string_view key, Revision revision) {
+  const std::lock_guard lock(mutex_);
+  const auto found = positions_.find(key);
+  if (found == positions_.end()) return std::nullopt;
+  KeyRecord record = RequireChangeOf(key, (*found)->change);
+  if (record.counters.modified != revision) return std::nullopt;
+  entries_.splice(entries_.begin(), entries_, *found);
+  return record;
+}
+
+void RecordCache::Offer(std::string change) {
+  Entry entry = EntryOf(std::move(change), /*is_current=*/false);
+  const std::lock_guard lock(mutex_);
+  const auto found = positions_.find(entry.key());
+  if (found == positions_.end() || !(*found)->is_current) Add(std::move(entry));
+}
+
+void RecordCache::Add(Entry entry) {
+  if (const auto found = positions_.find(entry.key()); found != positions_.end()) Remove(*found);
+  bytes_ += BytesOf(entry);
+  entries_.push_front(std::move(entry));
+  positions_.insert(entries_.begin());
+  while (bytes_ > bytes_max_) Remove(std::prev(entries_.end()));
 }
 
 void RecordCache::Remove(Position position) {

@@ -4,11 +4,13 @@
 // Records are kept as they are encoded in the store, because a decoded one takes twice the memory for a value of 256
 // bytes.
 //
-// Not thread-safe.
+// Thread-safe. Only the applying thread knows which record is current. Others read views, which may be old: what they
+// offer is found by its revision alone, and never taken for the current one.
 
 #include <cstddef>
 #include <cstdint>
 #include <list>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -24,18 +26,28 @@ class RecordCache {
   // Holds records in about `bytes` of memory, and drops the least recently used.
   explicit RecordCache(size_t bytes) : bytes_max_(bytes) {}
 
-  // Nothing if the record is not cached; the store may have it.
+  // ---- For the applying thread ----
+
+  // Nothing if the record is not cached, or not known to be current; the store may have it.
   std::optional<KeyRecord> Find(std::string_view key);
   // Adds a key's current change, as `EncodeKeyChange` made it. It must be in the store.
   void Set(std::string change);
   // Call it when the key was changed or deleted.
   void Forget(std::string_view key);
 
+  // ---- For any thread ----
+
+  // The record that this revision has made, if it is cached.
+  std::optional<KeyRecord> FindAt(std::string_view key, Revision revision);
+  // Adds a change that was current in some view, unless the current one is here.
+  void Offer(std::string change);
+
  private:
   struct Entry {
     std::string change;
-    size_t key_at = 0;
-    size_t key_size = 0;
+    uint16_t key_at = 0;
+    uint16_t key_size = 0;
+    bool is_current = false;
 
     std::string_view key() const { return std::string_view(change).substr(key_at, key_size); }
   };
@@ -56,9 +68,13 @@ class RecordCache {
   };
 
   static size_t BytesOf(const Entry& entry);
+  static Entry EntryOf(std::string change, bool is_current);
+  // These need the lock.
+  void Add(Entry entry);
   void Remove(Position position);
 
   const size_t bytes_max_;
+  std::mutex mutex_;
   size_t bytes_ = 0;
   Entries entries_;  // most recently used first
   absl::flat_hash_set<Position, Hash, Equal> positions_;

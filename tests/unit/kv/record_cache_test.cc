@@ -70,5 +70,20 @@ TEST(RecordCacheTest, WhatIsLargerThanTheCacheIsNotKept) {
   EXPECT_NE(cache.Find("small"), std::nullopt);
 }
 
+TEST(RecordCacheTest, WhatAViewOffersIsNeverTakenForTheCurrentRecord) {
+  const KeyRecord old{.counters = {.create_revision = 2, .modified = {.main = 2}, .version = 1}};
+  const KeyRecord current{.counters = {.create_revision = 2, .modified = {.main = 3}, .version = 2}};
+  RecordCache cache(1 << 10);
+  cache.Offer(EncodeKeyChange("k", old));
+  EXPECT_EQ(cache.Find("k"), std::nullopt);
+  EXPECT_EQ(cache.FindAt("k", {.main = 2}), old);
+  EXPECT_EQ(cache.FindAt("k", {.main = 3}), std::nullopt);
+
+  cache.Set(EncodeKeyChange("k", current));
+  cache.Offer(EncodeKeyChange("k", old));
+  EXPECT_EQ(cache.Find("k"), current);
+  EXPECT_EQ(cache.FindAt("k", {.main = 2}), std::nullopt);
+}
+
 }  // namespace
 }  // namespace decree::kv
