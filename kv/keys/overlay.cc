@@ -42,7 +42,7 @@ void Overlay::Change(const std::string& key, KeyRecord record) {
     seen.counters = record.counters;
     seen.record = std::move(record);
   }
-  if (staged_heads_.has_value()) staged_heads_->Set(key, seen.counters);
+  if (staged_heads_.has_value()) changed_since_.push_back(key);
 }
 
 void Overlay::Put(const std::string& key, const std::string& value) {
@@ -76,6 +76,7 @@ ChangedHeads Overlay::ReadStagedHeads() const {
 void Overlay::VisitRange(const KeyRange& range, const HeadVisitor& visit) {
   if (stored_heads_ == nullptr) stored_heads_ = std::make_shared<StoredHeads>(writes_.store().TakeSnapshot());
   if (!staged_heads_.has_value()) staged_heads_ = ReadStagedHeads();
+  for (const std::string& key : std::exchange(changed_since_, {})) staged_heads_->Set(key, CountersOf(key));
   staged_heads_->VisitOver(*stored_heads_, range, visit);
 }
 
@@ -115,6 +116,7 @@ void Overlay::Flush() {
   keys_.clear();
   stored_heads_.reset();
   staged_heads_.reset();
+  changed_since_.clear();
 }
 
 }  // namespace decree::kv

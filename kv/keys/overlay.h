@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/container/node_hash_map.h"
 
@@ -83,6 +84,7 @@ class Overlay final : public WritableKeys {
   // Both are made when the batch's first range needs them.
   std::shared_ptr<StoredHeads> stored_heads_;
   std::optional<ChangedHeads> staged_heads_;
+  std::vector<std::string> changed_since_;  // what `staged_heads_` lacks; most batches have no further range
   absl::node_hash_map<std::string, Seen> keys_;
 };
 

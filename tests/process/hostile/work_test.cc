@@ -58,6 +58,22 @@ TEST_F(HostileTest, TransactionsFullOfRangesOrOfPutsHoldNobodyUp) {
   ExpectOthersServed();
 }
 
+TEST_F(HostileTest, TransactionsWhoseLargeAnswersNobodyReadsTakeLittleMemory) {
+  const std::string get = StrCat("then {get {key: '", kLarge, "'}}");
+  std::list<RawPipeline> pipelines;
+  for (const uint32_t node : {leader_, Follower()}) {
+    const uint64_t before = cluster_.ResidentBytes(node);
+    RawPipeline& pipeline = pipelines.emplace_back(cluster_.Endpoint(node));
+    for (uint64_t id = 1; id <= 3000; ++id) {
+      *pipeline.Add(id).mutable_txn() =
+          FromText<v1::TxnRequest>(id % 2 == 0 ? get : get + "then {add {key: 'n' amount: 1}}");
+    }
+    ASSERT_TRUE(pipeline.Send());
+    AwaitFullRoom(node, before);
+  }
+  ExpectOthersServed();
+}
+
 TEST_F(HostileTest, StreamsThatNobodyReadsTakeLittleMemory) {
   for (int i = 0; i < 10; ++i) ASSERT_TRUE(other_->Put(StrCat("k", i), std::string(kMiB, 'x')).ok());
   grpc::ChannelArguments arguments;

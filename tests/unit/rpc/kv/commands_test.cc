@@ -118,5 +118,18 @@ TEST(CommandsTest, ReadsNameAModeThatIsKnown) {
   EXPECT_THAT(std::string(Check(range).message()), HasSubstr("the limit is 4096"));
 }
 
+TEST(CommandsTest, NoUnknownFieldOfATransactionReachesTheLog) {
+  v1::TxnRequest request;
+  request.add_compares()->set_key("k");
+  request.add_then()->mutable_range()->set_prefix("k");
+  v1::TxnRequest newer = request;
+  const auto add_unknown = [](google::protobuf::Message& message) {
+    message.GetReflection()->MutableUnknownFields(&message)->AddVarint(99, 1);
+  };
+  add_unknown(*newer.mutable_compares(0));
+  add_unknown(*newer.mutable_then(0)->mutable_range());
+  EXPECT_EQ(MakeCommand(newer).SerializeAsString(), MakeCommand(request).SerializeAsString());
+}
+
 }  // namespace
 }  // namespace decree::rpc

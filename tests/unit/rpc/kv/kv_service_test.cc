@@ -118,6 +118,19 @@ TEST_F(KvServiceTest, WhatOlderMembersWouldNotUnderstandIsNotProposed) {
   EXPECT_TRUE(Ask<v1::PutIfAbsentResponse>("PutIfAbsent", create).response.created()) << "in the log it is a swap";
 }
 
+TEST_F(KvServiceTest, ATransactionTakesTheRoomOfItsOperationsUntilItIsAnswered) {
+  v1::TxnRequest txn;
+  for (int i = 0; i < 100; ++i) txn.add_then()->mutable_get()->set_key("k");
+  Caller::Call& call = Send("Txn", txn);
+  node_.is_stuck = true;
+  node_.Pass(Seconds(3));  // Its lease is over.
+  node_.TurnUntil([this] { return node_.admission().requests() == 1; });
+  EXPECT_GT(node_.admission().bytes(), 100 * Admission::BytesOf(0));
+  node_.is_stuck = false;
+  client_.AnswerTo<v1::TxnResponse>(call);
+  EXPECT_EQ(node_.admission().bytes(), 0u);
+}
+
 uint64_t ReadBeside() {
   const auto counts = RareCase::Counts();
   return counts.at("a get was read beside the loop") +
