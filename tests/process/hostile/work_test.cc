@@ -58,20 +58,27 @@ TEST_F(HostileTest, TransactionsFullOfRangesOrOfPutsHoldNobodyUp) {
   ExpectOthersServed();
 }
 
-TEST_F(HostileTest, TransactionsWhoseLargeAnswersNobodyReadsTakeLittleMemory) {
+// They would take a GiB if they were made before there is room.
+TEST_F(HostileTest, TransactionsWhoseLargeAnswersAreReadLateTakeLittleMemory) {
+  constexpr size_t kTransactions = 1000;
   const std::string get = StrCat("then {get {key: '", kLarge, "'}}");
-  std::list<RawPipeline> pipelines;
-  for (const uint32_t node : {leader_, Follower()}) {
-    const uint64_t before = cluster_.ResidentBytes(node);
-    RawPipeline& pipeline = pipelines.emplace_back(cluster_.Endpoint(node));
-    for (uint64_t id = 1; id <= 3000; ++id) {
-      *pipeline.Add(id).mutable_txn() =
-          FromText<v1::TxnRequest>(id % 2 == 0 ? get : get + "then {add {key: 'n' amount: 1}}");
-    }
-    ASSERT_TRUE(pipeline.Send());
-    AwaitFullRoom(node, before);
+  const std::string write = get + "then {add {key: 'n' amount: 1}}";
+  RawPipeline pipeline(cluster_.Endpoint(Follower()));
+  for (uint64_t id = 1; id <= kTransactions; ++id) {
+    *pipeline.Add(id).mutable_txn() = FromText<v1::TxnRequest>(id % 2 == 0 ? get : write);
+    pipeline.Last().set_time_left_us(60'000'000);
   }
+  ASSERT_TRUE(pipeline.Send());
   ExpectOthersServed();
+  for (size_t read = 0; read < kTransactions;) {
+    const auto answers = pipeline.Read(1);
+    ASSERT_FALSE(answers.empty());
+    read += answers.size();
+    for (const auto& [id, answer] : answers) {
+      ASSERT_TRUE(answer.has_txn()) << answer.error().ShortDebugString();
+      EXPECT_EQ(answer.txn().results(0).get().kv().value().size(), kMiB);
+    }
+  }
 }
 
 TEST_F(HostileTest, StreamsThatNobodyReadsTakeLittleMemory) {

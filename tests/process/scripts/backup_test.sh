@@ -71,9 +71,14 @@ expect 1 decreed restore "$work/cut" --data "$work/new/n1" --cluster local --nod
 members=()
 for n in 1 2 3; do members+=(--member "$n=127.0.0.1:$((port + 109 + n)),127.0.0.1:$((port + 9 + n))"); done
 expect 0 decreed init --data "$work/new/n3" --cluster local --node 3 "${members[@]}"
-timeout 5 "$top/deploy/cluster.sh" --data "$work/new" up --base-port "$((port + 10))" --backup "$work/backup" \
-  >/dev/null 2>&1 || true
-grep -q "restored from different backups" "$work/new"/n*.log || fail "nobody says that n3 does not fit"
+timeout 60 "$top/deploy/cluster.sh" --data "$work/new" up --base-port "$((port + 10))" --backup "$work/backup" \
+  >/dev/null 2>&1 &
+starting=$!
+is_told() { grep -qs "restored from different backups" "$work/new"/n*.log; }
+until is_told || ! kill -0 "$starting" 2>/dev/null; do sleep 0.1; done
+kill "$starting" 2>/dev/null || true
+wait "$starting" || true
+is_told || fail "nobody says that n3 does not fit"
 expect 0 new wipe
 
 # ---- Two of three nodes are lost for good ----
