@@ -98,6 +98,8 @@ void AddOptions(CLI::App& app, rpc::LayeredOptions& shared, Arguments& arguments
   app.add_option("--rate", arguments.options.rate, "Requests a second, due at random times; latency counts from then");
   app.add_flag("--unary", arguments.target_options.unary,
                "Decree only: makes a unary call for each request, as clients without pipelines do");
+  app.add_flag("--unpacked", arguments.target_options.unpacked,
+               "Decree only: ranges return a message for each key, as to clients that do not ask for packed pages");
   app.add_option("--channels", arguments.target_options.channels, "Connections to each endpoint")
       ->check(rpc::Between(1, 1000))
       ->capture_default_str();

@@ -13,6 +13,7 @@
 #include "decree/v1/kv.grpc.pb.h"
 #include "rpc/client/pipeline.h"
 #include "rpc/failure.h"
+#include "rpc/page_keys.h"
 
 namespace decree::bench {
 namespace {
@@ -33,7 +34,14 @@ void FillReply(const v1::CompareAndSwapResponse& response, Reply& reply) {
   reply.revision = reply.swapped ? response.header().revision() : response.current().mod_revision();
 }
 void FillReply(const v1::CounterResponse& response, Reply& reply) { reply.revision = response.header().revision(); }
-void FillReply(const v1::RangeResponse& response, Reply& reply) { reply.found = response.count() > 0; }
+void FillReply(const v1::RangeResponse& response, Reply& reply) {
+  reply.found = response.count() > 0;
+  if (!rpc::IsWellFormed(response)) {
+    reply.status = absl::InternalError("the page is malformed");
+    return;
+  }
+  for (const rpc::KeyView key : rpc::PageKeys(response)) reply.revision = std::max(reply.revision, key.mod_revision);
+}
 void FillReply(const v1::TxnResponse& response, Reply& reply) {
   reply.swapped = response.succeeded();
   reply.revision = response.header().revision();
@@ -147,6 +155,7 @@ class DecreeTarget final : public StoreTarget {
     range.set_end(request.end);
     range.set_count_only(request.kind == Kind::kCount);
     range.set_no_forwarding(true);
+    range.set_packed(!options().unpacked);
     Send(request.kind, std::move(wire), waiter);
   }
 

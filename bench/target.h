@@ -46,6 +46,7 @@ struct TargetOptions {
   Duration timeout = Seconds(5);       // of each request
   bool needs_leader = true;            // false: all requests are stale reads
   bool unary = false;                  // Decree only: a call for each request instead of pipelines
+  bool unpacked = false;               // Decree only: a message for each key of a range
 };
 
 class Target {

@@ -19,22 +19,43 @@ constexpr size_t kKeyOverheadBytes = 32;
 // How many scans may look for the keys that are to be sorted.
 constexpr int kSortScansMax = 5;
 
+void Pack(std::string_view key, std::string_view value, const KeyCounters& counters, v1::PackedKeys& packed) {
+  if (counters.lease != 0 || !packed.leases().empty()) {
+    packed.mutable_leases()->Resize(packed.key_sizes_size(), 0);
+    packed.add_leases(counters.lease);
+  }
+  packed.mutable_data()->append(key).append(value);
+  packed.add_key_sizes(static_cast<uint32_t>(key.size()));
+  packed.add_value_sizes(static_cast<uint32_t>(value.size()));
+  packed.add_create_revisions(counters.create_revision);
+  packed.add_mod_revisions(counters.modified.main);
+  packed.add_versions(counters.version);
+}
+
 class RangeQuery {
  public:
   RangeQuery(const View& view, const RangeRequest& request, v1::RangeResponse& page)
-      : view_(view), request_(request), page_(page) {}
+      : view_(view), request_(request), page_(page) {
+    page.set_revision(request.revision() == 0 ? view.state().revision : request.revision());
+  }
 
-  Status ReadByKey() {
+  Status ReadByKey(size_t steps_max) {
     const auto needs_value = [this](const KeyCounters& counters) { return HasValues() && Matches(counters); };
-    const auto visit = [this](std::string_view key, KeyRecord record) {
-      return !Matches(record.counters) || Take(key, std::move(record));
+    const auto visit = [this](std::string_view key, const KeyRecord& record) {
+      return !Matches(record.counters) || Take(key, record);
     };
-    // All pages but the first name a revision.
-    const ScanOptions options{
-        .is_reverse = request_.reverse(), .needs_value = needs_value, .fills_cache = request_.revision() == 0};
+    const ScanOptions options{.is_reverse = request_.reverse(),
+                              .needs_value = needs_value,
+                              .fills_cache = request_.revision() == 0,  // All pages but the first name a revision.
+                              .steps_max = steps_max};
     ASSIGN_OR_RETURN(std::optional<std::string> next, view_.Scan(RangeOf(request_), page_.revision(), visit, options));
     if (next.has_value()) page_.set_next(*std::move(next));
     return OkStatus();
+  }
+
+  bool ReadShort() {
+    gives_up_above_ = kBudgetBytes / kShortPagesPerPage;
+    return ReadByKey(kStepsMax / kShortPagesPerPage).ok() && (page_.next().empty() || is_full_);
   }
 
   Status ReadSorted() {
@@ -45,7 +66,7 @@ class RangeQuery {
     for (size_t i = request_.skip(); i < matches.size() && page_.next().empty(); ++i) {
       auto& [key, record] = matches[i];
       if (HasValues() && !IsByValue()) record = view_.RecordWith(key, record.counters);
-      if (!Take(key, std::move(record))) page_.set_next(key);
+      if (!Take(key, record)) page_.set_next(key);
     }
     return OkStatus();
   }
@@ -63,14 +84,20 @@ class RangeQuery {
     return IsByValue() ? left.value < right.value : RankOf(request_, left.counters) < RankOf(request_, right.counters);
   }
 
-  // Adds a key to the page. False if that is full.
-  bool Take(std::string_view key, KeyRecord record) {
-    if (page_.count() == LimitOf(request_.limit(), request_.count_only() ? SIZE_MAX : kBudgetKeys)) return false;
+  // Adds a key to the page. False if that is full, or given up.
+  bool Take(std::string_view key, const KeyRecord& record) {
+    is_full_ = page_.count() == LimitOf(request_.limit(), request_.count_only() ? SIZE_MAX : kBudgetKeys);
+    if (is_full_) return false;
     if (!request_.count_only()) {
-      if (!HasValues()) std::string().swap(record.value);
-      bytes_ += key.size() + record.value.size() + kKeyOverheadBytes;
-      if (page_.count() > 0 && bytes_ > LimitOf(request_.page_bytes(), kBudgetBytes)) return false;
-      *page_.add_kvs() = ToKeyValue(key, std::move(record));
+      const std::string_view value = HasValues() ? record.value : std::string_view();
+      bytes_ += key.size() + value.size() + kKeyOverheadBytes;
+      is_full_ = page_.count() > 0 && bytes_ > LimitOf(request_.page_bytes(), kBudgetBytes);
+      if (is_full_ || bytes_ > gives_up_above_) return false;
+      if (request_.packed()) {
+        Pack(key, value, record.counters, *page_.mutable_packed());
+      } else {
+        *page_.add_kvs() = ToKeyValue(key, {.counters = record.counters, .value = std::string(value)});
+      }
     }
     page_.set_count(page_.count() + 1);
     return true;
@@ -106,14 +133,19 @@ class RangeQuery {
   const RangeRequest& request_;
   v1::RangeResponse& page_;
   size_t bytes_ = 0;  // of the page
+  size_t gives_up_above_ = SIZE_MAX;
+  bool is_full_ = false;  // The next key is for the next page.
 };
 
 }  // namespace
 
 Status ReadPage(const View& view, const RangeRequest& request, v1::RangeResponse& page) {
-  page.set_revision(request.revision() == 0 ? view.state().revision : request.revision());
   RangeQuery query(view, request, page);
-  return request.sort() == RangeRequest::SORT_KEY ? query.ReadByKey() : query.ReadSorted();
+  return request.sort() == RangeRequest::SORT_KEY ? query.ReadByKey(kStepsMax) : query.ReadSorted();
+}
+
+bool ReadShortPage(const View& view, const RangeRequest& request, v1::RangeResponse& page) {
+  return request.sort() == RangeRequest::SORT_KEY && RangeQuery(view, request, page).ReadShort();
 }
 
 Status ReadPage(const View& view, const v1::HistoryRequest& request, v1::HistoryResponse& page) {

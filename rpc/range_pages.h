@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "decree/v1/kv.pb.h"
+#include "rpc/page_keys.h"
 
 namespace decree::rpc {
 
@@ -12,7 +13,7 @@ inline bool ContinueAfter(const v1::RangeResponse& page, v1::RangeRequest& reque
   if (page.next().empty()) return false;
   request.set_revision(page.revision());
   if (request.sort() != v1::RangeRequest::SORT_KEY) {
-    request.set_skip(request.skip() + static_cast<uint32_t>(page.kvs_size()));
+    request.set_skip(request.skip() + static_cast<uint32_t>(PageKeys(page).size()));
   } else if (request.reverse()) {
     request.set_end(page.next());
   } else {
@@ -25,7 +26,7 @@ inline bool ContinueAfter(const v1::RangeResponse& page, v1::RangeRequest& reque
 inline bool ContinueWithinLimit(const v1::RangeResponse& page, v1::RangeRequest& request) {
   if (request.limit() != 0) {
     // Nodes before version 0.3.0 tell no count.
-    const uint64_t keys = request.count_only() ? page.count() : static_cast<uint64_t>(page.kvs_size());
+    const uint64_t keys = request.count_only() ? page.count() : static_cast<uint64_t>(PageKeys(page).size());
     if (keys >= request.limit()) return false;
     request.set_limit(request.limit() - static_cast<uint32_t>(keys));
   }

@@ -43,7 +43,7 @@ class RangeScan {
 
   std::optional<std::string> Run(const RangeVisitor& visit) {
     for (std::string passed = range_.end; FindNext(); ++steps_) {
-      if (steps_ >= kStepsMax || !Visit(visit)) return options_.is_reverse ? passed : key_;
+      if (steps_ >= options_.steps_max || !Visit(visit)) return options_.is_reverse ? passed : key_;
       Pass();
       passed.swap(key_);
     }
@@ -69,15 +69,15 @@ class RangeScan {
 
   // False if the visitor has had enough.
   bool Visit(const RangeVisitor& visit) {
-    std::optional<KeyRecord> record = RecordThen();
-    return !record.has_value() || visit(key_, *std::move(record));
-  }
-
-  // The key's record at the revision. Moves among the key's signposts.
-  std::optional<KeyRecord> RecordThen() {
     std::optional<KeyCounters> head;
     if (has_head_) head = RequireKeyCounters(heads_.value());
-    if (IsUnchanged(head)) return options_.needs_value(*head) ? RecordOf(*head) : KeyRecord{.counters = *head};
+    if (IsUnchanged(head)) return visit(key_, RecordOf(*head));
+    const std::optional<KeyRecord> record = RecordThen(head);
+    return !record.has_value() || visit(key_, *record);
+  }
+
+  // The record at the revision of a key that has changed since. Moves among the key's signposts.
+  std::optional<KeyRecord> RecordThen(const std::optional<KeyCounters>& head) {
     for (std::optional<Revision> at = ChainBegin(head); at.has_value(); ++steps_) {
       KeyRecord record = ReadChange(changes_, key_, *at);
       steps_ += record.value.size() / kStepBytes;
@@ -89,13 +89,20 @@ class RangeScan {
     return std::nullopt;
   }
 
-  KeyRecord RecordOf(const KeyCounters& head) {
+  // Valid until the next call.
+  const KeyRecord& RecordOf(const KeyCounters& head) {
+    record_.counters = head;
+    record_.value.clear();
+    if (options_.needs_value(head)) ReadValue(head);
+    return record_;
+  }
+
+  void ReadValue(const KeyCounters& head) {
     steps_ += head.value_bytes / kStepBytes;
-    if (std::optional<KeyRecord> cached = cache_.FindAt(key_, head.modified)) return *std::move(cached);
+    if (cache_.ReadValueAt(key_, head.modified.main, record_.value)) return;
     std::string change = ReadChangeBytes(changes_, head.modified);
-    KeyRecord record = RequireChangeOf(key_, change);
+    record_.value = RequireChangeOf(key_, change).value;
     if (options_.fills_cache) cache_.Offer(std::move(change));
-    return record;
   }
 
   // The change from which to follow the chain back; nothing if the key did not exist.
@@ -130,6 +137,7 @@ class RangeScan {
   Store::Cursor heads_;
   std::optional<Store::Cursor> signposts_;  // for older revisions
   size_t steps_ = 0;
+  KeyRecord record_;  // Its memory serves one key after the other.
 
   // The current key, and whether it has a head and signposts.
   std::string key_;

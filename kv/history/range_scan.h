@@ -19,23 +19,24 @@
 
 namespace decree::kv {
 
+// The most steps of one scan, which bounds its time. Keys that did not exist at the revision count too, and so do later
+// changes that have to be passed, a large value as one step for each 4 KiB.
+inline constexpr size_t kStepsMax = 20'000;
+
 struct ScanOptions {
   bool is_reverse = false;
   // Whether the visitor needs the value of a key with these counters. If not, its record may come without.
   std::function<bool(const KeyCounters&)> needs_value = [](const KeyCounters&) { return true; };
   // Whether what it reads is offered to the cache. A long scan must not push out what others read often.
   bool fills_cache = false;
+  size_t steps_max = kStepsMax;
 };
 
 // Stands for the snapshot's own revision, which is read faster: heads tell all.
 inline constexpr uint64_t kNewestRevision = UINT64_MAX;
 
-// The most steps of one scan, which bounds its time. Keys that did not exist at the revision count too, and so do later
-// changes that have to be passed, a large value as one step for each 4 KiB.
-inline constexpr size_t kStepsMax = 20'000;
-
-// Receives a key and its record. Returns false to stop; that key then counts as not visited.
-using RangeVisitor = std::function<bool(std::string_view key, KeyRecord record)>;
+// Receives a key and its record, which may lack `previous`. Returns false to stop; that key then counts as not visited.
+using RangeVisitor = std::function<bool(std::string_view key, const KeyRecord& record)>;
 
 // Visits the keys of the range that existed at `revision`, in order. Returns the `first` of what is left of the range,
 // or in reverse its `end`; nothing if nothing is left.

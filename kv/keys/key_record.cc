@@ -113,11 +113,11 @@ KeyRecord RequireChangeOf(std::string_view key, std::string_view bytes) {
   return std::move(change->record);
 }
 
-std::string_view KeyOfChange(std::string_view bytes) {
+KeyChange RequireAllButValue(std::string_view bytes) {
   ByteReader reader(bytes);
   const std::optional<KeyChange> change = TakeAllButValue(reader);
   CHECK(change.has_value()) << "a change of " << bytes.size() << " bytes is malformed";
-  return change->key;
+  return *change;
 }
 
 }  // namespace decree::kv

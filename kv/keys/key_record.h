@@ -51,7 +51,7 @@ StatusOr<KeyChange> DecodeKeyChange(std::string_view bytes);
 // The same for bytes from the store: if they are malformed or belong to another key, the process ends.
 KeyCounters RequireKeyCounters(std::string_view bytes);
 KeyRecord RequireChangeOf(std::string_view key, std::string_view bytes);
-// The key of an encoded change, as a view of its bytes.
-std::string_view KeyOfChange(std::string_view bytes);
+// Leaves the value out, which is all that follows the key.
+KeyChange RequireAllButValue(std::string_view bytes);
 
 }  // namespace decree::kv

@@ -19,9 +19,10 @@ size_t RecordCache::Hash::operator()(std::string_view key) const { return absl::
 size_t RecordCache::BytesOf(const Entry& entry) { return kEntryOverheadBytes + entry.change.size(); }
 
 RecordCache::Entry RecordCache::EntryOf(std::string change, bool is_current) {
-  const std::string_view key = KeyOfChange(change);
+  const auto [key, record] = RequireAllButValue(change);
   const auto key_at = static_cast<uint16_t>(key.data() - change.data());
   return {.change = std::move(change),
+          .revision = record.counters.modified.main,
           .key_at = key_at,
           .key_size = static_cast<uint16_t>(key.size()),
           .is_current = is_current};
@@ -45,14 +46,13 @@ void RecordCache::Forget(std::string_view key) {
   if (const auto found = positions_.find(key); found != positions_.end()) Remove(*found);
 }
 
-std::optional<KeyRecord> RecordCache::FindAt(std::string_view key, Revision revision) {
+bool RecordCache::ReadValueAt(std::string_view key, uint64_t revision, std::string& value) {
   const std::lock_guard lock(mutex_);
   const auto found = positions_.find(key);
-  if (found == positions_.end()) return std::nullopt;
-  KeyRecord record = RequireChangeOf(key, (*found)->change);
-  if (record.counters.modified != revision) return std::nullopt;
+  if (found == positions_.end() || (*found)->revision != revision) return false;
   entries_.splice(entries_.begin(), entries_, *found);
-  return record;
+  value = (*found)->value();
+  return true;
 }
 
 void RecordCache::Offer(std::string change) {

@@ -37,19 +37,21 @@ class RecordCache {
 
   // ---- For any thread ----
 
-  // The record that this revision has made, if it is cached.
-  std::optional<KeyRecord> FindAt(std::string_view key, Revision revision);
+  // Copies the value that this revision has given the key. False if it is not cached.
+  bool ReadValueAt(std::string_view key, uint64_t revision, std::string& value);
   // Adds a change that was current in some view, unless the current one is here.
   void Offer(std::string change);
 
  private:
   struct Entry {
     std::string change;
+    uint64_t revision = 0;  // It changes a key at most once.
     uint16_t key_at = 0;
     uint16_t key_size = 0;
     bool is_current = false;
 
     std::string_view key() const { return std::string_view(change).substr(key_at, key_size); }
+    std::string_view value() const { return std::string_view(change).substr(key_at + key_size); }
   };
   using Entries = std::list<Entry>;
   using Position = Entries::iterator;

@@ -39,7 +39,9 @@ uint64_t ByteReader::U64() { return Load<uint64_t>(Bytes(sizeof(uint64_t))); }
 uint64_t ByteReader::Varint() {
   uint64_t value = 0;
   for (int shift = 0; shift < 64; shift += kVarintBits) {
-    const uint64_t byte = U8();
+    if (!ok_ || rest_.empty()) break;
+    const uint64_t byte = static_cast<uint8_t>(rest_.front());
+    rest_.remove_prefix(1);
     const uint64_t bits = byte & kVarintMask;
     // We write no number that does not fit, and none longer than it need be.
     if ((bits << shift) >> shift != bits || (byte == 0 && shift > 0)) ok_ = false;

@@ -12,6 +12,7 @@
 #include "rpc/cli/line_format.h"
 #include "rpc/cli/progress.h"
 #include "rpc/client/range_reader.h"
+#include "rpc/page_keys.h"
 
 namespace decree::rpc::cli {
 namespace {
@@ -35,6 +36,7 @@ class Exporter {
     range_.set_end(kv::PrefixEnd(request.prefix));
     range_.set_revision(request.revision);
     range_.set_read(request.read);
+    range_.set_packed(true);
   }
 
   Status Run() {
@@ -92,8 +94,9 @@ class Exporter {
   // be there as it was.
   Status CheckSame(const v1::RangeResponse& page) {
     const uint64_t epoch = page.header().store_epoch();
+    const PageKeys keys(page);
     const bool is_the_last_there =
-        last_line_.empty() || (page.kvs_size() > 0 && MakeLine(page.kvs(0).key(), page.kvs(0).value()) == last_line_);
+        last_line_.empty() || (!keys.empty() && MakeLine(keys.front().key, keys.front().value) == last_line_);
     if (!is_the_last_there) {
       return absl::AbortedError(
           StrCat(PartPath(request_.file), " does not end with a key and value that there were; begin anew"));
@@ -111,11 +114,12 @@ class Exporter {
       header_.store_epoch = page.header().store_epoch();
       lines += HeaderLine(header_) + '\n';
     }
-    const int begin = std::exchange(last_line_, "").empty() ? 0 : 1;
-    for (int i = begin; i < page.kvs_size(); ++i) {
-      lines += MakeLine(page.kvs(i).key(), page.kvs(i).value()) + '\n';
+    bool is_exported = !std::exchange(last_line_, "").empty();
+    for (const KeyView kv : PageKeys(page)) {
+      if (std::exchange(is_exported, false)) continue;
+      lines += MakeLine(kv.key, kv.value) + '\n';
+      ++keys_;
     }
-    keys_ += static_cast<uint64_t>(page.kvs_size() - begin);
     if (is_last) lines += EndLine(keys_) + '\n';
     bytes_ += lines.size();
     progress_.Update(keys_, bytes_, is_last);

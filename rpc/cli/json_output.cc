@@ -35,11 +35,12 @@ json ToJson(const v1::ResponseHeader& header) {
   return {{"node", header.node()}, {"revision", header.revision()}, {"store_epoch", header.store_epoch()}};
 }
 
-json ToJson(const v1::KeyValue& kv) {
-  json object{
-      {"create_revision", kv.create_revision()}, {"mod_revision", kv.mod_revision()}, {"version", kv.version()}};
-  SetBytes(object, "key", kv.key());
-  SetBytes(object, "value", kv.value());
+json ToJson(const v1::KeyValue& kv) { return ToJson(ViewOf(kv)); }
+
+json ToJson(const KeyView& kv) {
+  json object{{"create_revision", kv.create_revision}, {"mod_revision", kv.mod_revision}, {"version", kv.version}};
+  SetBytes(object, "key", std::string(kv.key));
+  SetBytes(object, "value", std::string(kv.value));
   return object;
 }
 

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "decree/v1/kv.pb.h"
+#include "rpc/page_keys.h"
 
 namespace decree::rpc::cli {
 
@@ -16,5 +17,6 @@ void PrintJson(std::ostream& out, const nlohmann::json& value);
 void SetBytes(nlohmann::json& object, const std::string& name, const std::string& bytes);
 nlohmann::json ToJson(const v1::ResponseHeader& header);
 nlohmann::json ToJson(const v1::KeyValue& kv);
+nlohmann::json ToJson(const KeyView& kv);
 
 }  // namespace decree::rpc::cli

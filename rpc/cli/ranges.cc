@@ -18,21 +18,21 @@
 namespace decree::rpc::cli {
 namespace {
 
-void PrintKey(const Output& output, const v1::KeyValue& kv) {
+void PrintKey(const Output& output, const KeyView& kv) {
   if (!output.json) {
-    std::cout << Escape(kv.key()) << '\n';
+    std::cout << Escape(kv.key) << '\n';
     return;
   }
   nlohmann::json object;
-  SetBytes(object, "key", kv.key());
+  SetBytes(object, "key", std::string(kv.key));
   PrintJson(std::cout, object);
 }
 
-void PrintKeyAndValue(const Output& output, const v1::KeyValue& kv) {
+void PrintKeyAndValue(const Output& output, const KeyView& kv) {
   if (output.json) {
     PrintJson(std::cout, ToJson(kv));
   } else {
-    std::cout << MakeLine(kv.key(), kv.value()) << '\n';
+    std::cout << MakeLine(kv.key, kv.value) << '\n';
   }
 }
 
@@ -151,7 +151,7 @@ class Deletion {
     refusals_ = 0;
     deleted_ += response.deleted();
     if (response.deleted() > 0) ++parts_;
-    for (const v1::KeyValue& kv : response.previous()) PrintKeyAndValue(output_, kv);
+    for (const v1::KeyValue& kv : response.previous()) PrintKeyAndValue(output_, ViewOf(kv));
     if (response.previous_omitted())
       std::cerr << "decree: what " << CountText(response.deleted()) << " held is not told\n";
     progress_.Update(deleted_, 0, is_last);
@@ -177,12 +177,13 @@ int List(Client& client, const Output& output, v1::RangeRequest range) {
   range.clear_prefix();
   if (range.count_only()) return PrintCount(client, output, std::move(range));
   const auto print = range.keys_only() ? PrintKey : PrintKeyAndValue;
+  range.set_packed(true);
   RangeReader reader(client, std::move(range));
   while (std::cout.good()) {
     const StatusOr<std::optional<v1::RangeResponse>> page = reader.Next();
     if (!page.ok()) return Fail(output, page.status());
     if (!page->has_value()) break;
-    for (const v1::KeyValue& kv : (*page)->kvs()) print(output, kv);
+    for (const KeyView kv : PageKeys(**page)) print(output, kv);
   }
   return kDone;
 }

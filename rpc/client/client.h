@@ -95,6 +95,7 @@ class Client {
   void Put(v1::PutRequest request, Callback<v1::PutResponse> done);
   void Get(v1::GetRequest request, Callback<v1::GetResponse> done);
   // Reads one page. `ContinueAfter` (rpc/range_pages.h) makes the request for the next; `RangeReader` reads all.
+  // `PageKeys` (rpc/page_keys.h) goes through the keys of a page, packed or not.
   void Range(v1::RangeRequest request, Callback<v1::RangeResponse> done);
   // Reads one page. Its `next` is the `revision` of the request for the following one.
   void History(v1::HistoryRequest request, Callback<v1::HistoryResponse> done);

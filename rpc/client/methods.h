@@ -17,6 +17,7 @@
 #include "rpc/client/operation.h"
 #include "rpc/client/pipeline.h"
 #include "rpc/loop/event.h"
+#include "rpc/page_keys.h"
 #include "rpc/pipelined_methods.h"
 
 namespace decree::rpc {
@@ -163,6 +164,9 @@ class MethodOperation : public Operation {
 
   void End(const Status& status) override {
     if (!status.ok()) return done_(status);
+    if constexpr (std::is_same_v<Response, v1::RangeResponse>) {
+      if (!IsWellFormed(response_)) return done_(absl::InternalError("range: the node's page is malformed"));
+    }
     done_(std::move(response_));
   }
 

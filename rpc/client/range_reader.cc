@@ -73,12 +73,15 @@ StatusOr<std::optional<v1::RangeResponse>> RangeReader::Next() {
 }
 
 StatusOr<v1::RangeResponse> RangeReader::ReadPage() {
-  if (v1::RangeResponse page; stream_ != nullptr && stream_->Read(page)) {
+  if (v1::RangeResponse page; stream_ != nullptr && stream_->Read(page) && IsWellFormed(page)) {
     page.set_read(rest_.read());
     return page;
   }
   stream_.reset();
   // An ordinary request finds a node that can help, or tells why there is none.
+  StatusOr<v1::RangeResponse> page = client_.Range(rest_);
+  if (!absl::IsUnimplemented(page.status()) || !rest_.packed()) return page;
+  rest_.clear_packed();  // Nodes before version 0.3.0 are sent only plain ranges.
   return client_.Range(rest_);
 }
 

@@ -40,13 +40,16 @@ class Scans::Scan : public std::enable_shared_from_this<Scan<Request, Response>>
 
   // It holds no room while it stands in line.
   void AwaitTurn() {
-    scans_.line_.Enter(ClientOf(call_->caller()), 1, [self = this->shared_from_this()] { return self->OnTurn(); });
+    scans_.line_.Enter(ClientOf(call_->caller()), Weight(),
+                       [self = this->shared_from_this()] { return self->OnTurn(); });
   }
 
  protected:
   // Fills in the response, but for its header. It runs beside the loop.
   virtual std::optional<Failure> Read(const kv::View& view) = 0;
   virtual void OnPage() { call_->Finish(); }
+  // Of the next page.
+  virtual size_t Weight() const { return kPageWeight; }
 
   const CallPtr<Request, Response> call_;
 
@@ -72,16 +75,17 @@ class Scans::Scan : public std::enable_shared_from_this<Scan<Request, Response>>
       view_ = scans_.machine_.view();
       view_timer_.Set(scans_.loop_.RoughlyNow() + kViewTimeMax);
     }
-    Budget::Piece room = call_->taker().Charge(kv::kBudgetBytes);
+    const size_t weight = Weight();
+    Budget::Piece room = call_->taker().Charge(kv::kBudgetBytes / kPageWeight * weight);
     room.Excuse();  // The client can take nothing before it is read.
     call_->Hold(std::move(room));
     const kv::State& state = view_->state();
     FillHeader(scans_.leadership_.self(), state.revision, state.epoch, *call_->response().mutable_header());
-    scans_.thread_.Run([this, view = view_] { failure_ = Read(*view); },
-                       [self = this->shared_from_this(), has_turn] {
-                         self->failure_.has_value() ? self->call_->Fail(*self->failure_) : self->OnPage();
-                         if (has_turn) self->scans_.line_.OnEnded(1);
-                       });
+    const auto done = [self = this->shared_from_this(), has_turn, weight] {
+      self->failure_.has_value() ? self->call_->Fail(*self->failure_) : self->OnPage();
+      if (has_turn) self->scans_.line_.OnEnded(weight);
+    };
+    scans_.AddToBatch(weight, {.read = [this, view = view_] { failure_ = Read(*view); }, .done = done});
     return true;
   }
 
@@ -117,9 +121,20 @@ class Scans::RangeScan final : public Scan<v1::RangeRequest, v1::RangeResponse> 
       : Scan(scans, std::move(call)), send_part_(std::move(send_part)) {}
 
  private:
-  std::optional<Failure> Read(const kv::View& view) override { return ReadPage(view, *call_); }
+  size_t Weight() const override { return may_be_short_ ? 1 : kPageWeight; }
+
+  std::optional<Failure> Read(const kv::View& view) override {
+    if (!may_be_short_) return ReadPage(view, *call_);
+    call_->response().set_read(call_->request().read());
+    is_unread_ = !kv::ReadShortPage(view, call_->request(), call_->response());
+    return std::nullopt;
+  }
 
   void OnPage() override {
+    if (std::exchange(is_unread_, false)) {
+      may_be_short_ = false;
+      return ReadAnother();
+    }
     if (call_->request().count_only()) return OnCounted();
     if (send_part_ == nullptr || !ContinueWithinLimit(call_->response(), call_->request())) return call_->Finish();
     send_part_([self = shared_from_this()] { self->AwaitTurn(); });
@@ -132,13 +147,20 @@ class Scans::RangeScan final : public Scan<v1::RangeRequest, v1::RangeResponse> 
       part.set_count(counted_);
       return call_->Finish();
     }
-    part.Clear();
+    ReadAnother();
+  }
+
+  // Nothing of the last page is sent.
+  void ReadAnother() {
+    call_->response() = {};
     call_->Hold({});
     AwaitTurn();
   }
 
   const SendPart send_part_;
   uint64_t counted_ = 0;
+  bool may_be_short_ = true;
+  bool is_unread_ = false;  // The last page was tried as a short one, and is none.
 };
 
 class Scans::HistoryScan final : public Scan<v1::HistoryRequest, v1::HistoryResponse> {
@@ -165,6 +187,27 @@ class Scans::TxnScan final : public Scan<v1::TxnRequest, v1::TxnResponse> {
 
   v1::Command command_;
 };
+
+void Scans::AddToBatch(size_t weight, Job job) {
+  if (batch_weight_ + weight > kPageWeight) RunBatch();
+  batch_.push_back(std::move(job));
+  batch_weight_ += weight;
+  if (batch_weight_ == kPageWeight) return RunBatch();
+  if (batch_.size() == 1) batch_timer_.Set(loop_.RoughlyNow());
+}
+
+void Scans::RunBatch() {
+  batch_timer_.Cancel();
+  batch_weight_ = 0;
+  const auto batch = std::make_shared<std::vector<Job>>(std::exchange(batch_, {}));
+  thread_.Run(
+      [&jobs = *batch] {
+        for (Job& job : jobs) std::exchange(job.read, nullptr)();
+      },
+      [batch] {
+        for (const Job& job : *batch) job.done();
+      });
+}
 
 void Scans::Answer(RangeCall call, SendPart send_part) {
   std::make_shared<RangeScan>(*this, std::move(call), std::move(send_part))->AwaitTurn();

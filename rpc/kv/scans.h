@@ -3,12 +3,17 @@
 // beside the loop and one page at a time. Clients take turns, also between the pages of a stream and the parts of a
 // long count. A page is read only when there is room to send it.
 //
+// Most ranges are short, and changing threads would cost more than reading them. So a range is first tried as a short
+// page, which takes a fraction of a turn and of the room, and those that are begun together go to the thread together.
+//
 // For the loop's thread.
 
 #include <functional>
+#include <vector>
 
 #include "decree/v1/kv.pb.h"
 #include "decree/v1/log.pb.h"
+#include "kv/range_query.h"
 #include "kv/state_machine.h"
 #include "rpc/kv/fair_line.h"
 #include "rpc/kv/leadership.h"
@@ -29,7 +34,9 @@ class Scans {
 
   // All references must outlive this object.
   Scans(EventLoop& loop, kv::StateMachine& machine, const Leadership& leadership)
-      : loop_(loop), machine_(machine), leadership_(leadership), thread_(loop) {}
+      : loop_(loop), machine_(machine), leadership_(leadership), thread_(loop), batch_timer_(loop.timers(), [this] {
+          RunBatch();
+        }) {}
 
   // These answer a call for which the state may be read. A range gets one page, or all if there is `send_part`.
   void Answer(RangeCall call, SendPart send_part);
@@ -44,14 +51,27 @@ class Scans {
   class HistoryScan;
   class TxnScan;
 
-  // While one page is read, the next is ready.
-  static constexpr size_t kPagesAtOnce = 2;
+  struct Job {
+    std::function<void()> read;  // beside the loop
+    std::function<void()> done;
+  };
+
+  // Weights count short pages. While one batch is read, the next is ready.
+  static constexpr size_t kPageWeight = kv::kShortPagesPerPage;
+  static constexpr size_t kBatchesAtOnce = 2;
+
+  // Reads it with the others of this turn of the loop, as many as weigh a page.
+  void AddToBatch(size_t weight, Job job);
+  void RunBatch();
 
   EventLoop& loop_;
   kv::StateMachine& machine_;
   const Leadership& leadership_;
   BackgroundThreads thread_;
-  FairLine line_{kPagesAtOnce};
+  FairLine line_{kBatchesAtOnce * kPageWeight};
+  std::vector<Job> batch_;
+  size_t batch_weight_ = 0;
+  Timer batch_timer_;
 };
 
 }  // namespace decree::rpc

@@ -17,8 +17,8 @@ using v1::TxnOperation;
 Status CheckLists(const v1::TxnRequest& request);
 
 Status CheckRangeOptions(const v1::RangeRequest& range) {
-  if (range.revision() == 0 && range.page_bytes() == 0 && range.skip() == 0) return Check(range);
-  return InvalidArgumentError("a range in a transaction has no revision, page_bytes or skip");
+  if (range.revision() == 0 && range.page_bytes() == 0 && range.skip() == 0 && !range.packed()) return Check(range);
+  return InvalidArgumentError("a range in a transaction has no revision, page_bytes or skip, and is not packed");
 }
 
 Status CheckOptions(const TxnOperation& operation) {

@@ -46,7 +46,7 @@ void CheckRecords(std::string_view bytes) {
     const auto again = DecodeKeyChange(encoded);
     CHECK(again.ok()) << again.status();
     CHECK(again->key == change->key && again->record == change->record);
-    CHECK_EQ(KeyOfChange(bytes), change->key);
+    CHECK_EQ(RequireAllButValue(bytes).key, change->key);
   }
 }
 

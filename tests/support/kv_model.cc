@@ -60,6 +60,17 @@ void ExpectSame(const std::vector<KeyValue>& found, const std::vector<KeyValue>&
   for (size_t i = 0; i < found.size(); ++i) check::ExpectSame(found[i], expected[i], asked);
 }
 
+KeyValue ToKeyValue(const rpc::KeyView& view) {
+  KeyValue kv;
+  kv.set_key(std::string(view.key));
+  kv.set_value(std::string(view.value));
+  kv.set_create_revision(view.create_revision);
+  kv.set_mod_revision(view.mod_revision);
+  kv.set_version(view.version);
+  kv.set_lease(view.lease);
+  return kv;
+}
+
 }  // namespace
 
 void ExpectSame(const google::protobuf::Message& found, const google::protobuf::Message& expected,
@@ -116,7 +127,8 @@ void KvModel::ExpectRange(const kv::View& view, v1::RangeRequest request) const 
     CHECK_LE(page.count(), Or(request.limit(), UINT64_MAX));
     count += page.count();
     CHECK_LE(count, keys_.size()) << "model: the pages have no end: " << asked.ShortDebugString();
-    found.insert(found.end(), page.kvs().begin(), page.kvs().end());
+    CHECK(rpc::IsWellFormed(page));
+    for (const rpc::KeyView key : rpc::PageKeys(page)) found.push_back(ToKeyValue(key));
     goes_on = rpc::ContinueAfter(page, request);
   }
   const std::vector<KeyValue> expected = Select(asked);

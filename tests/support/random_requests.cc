@@ -204,7 +204,9 @@ void ExpectRandomRead(Random& random, const KvModel& model, const kv::View& view
   const uint64_t kind = random.Below(5);
   if (kind == 0) return model.ExpectHistory(view, dice.History());
   if (kind == 1) return model.ExpectRead(view, dice.ReadOnlyTransaction());
-  model.ExpectRange(view, dice.Range());
+  v1::RangeRequest range = dice.Range();
+  range.set_packed(kind == 2);
+  model.ExpectRange(view, range);
 }
 
 }  // namespace decree::check

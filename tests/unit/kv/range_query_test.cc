@@ -19,6 +19,13 @@ class RangeQueryTest : public testing::Test {
     RETURN_IF_ERROR(ReadPage(*kv_.machine().view(), FromText<v1::RangeRequest>(text), page));
     return page;
   }
+  // A short page is the same as any other.
+  bool IsShort(const std::string& text) {
+    v1::RangeResponse page;
+    if (!ReadShortPage(*kv_.machine().view(), FromText<v1::RangeRequest>(text), page)) return false;
+    EXPECT_EQ(page.SerializeAsString(), Read(text)->SerializeAsString()) << text;
+    return true;
+  }
 
   paxos::SimulatedFileSystem files_{1};
   OpenStore kv_{files_};
@@ -42,6 +49,20 @@ TEST_F(RangeQueryTest, BytesAreLimited) {
   EXPECT_EQ(Read("keys_only: true page_bytes: 114")->count(), 3u);
   EXPECT_EQ(Read("sort: SORT_VERSION")->count(), 2u);
   EXPECT_TRUE(absl::IsFailedPrecondition(Read("sort: SORT_VALUE").status()));
+}
+
+TEST_F(RangeQueryTest, AShortPageIsWholeOrNotAtAll) {
+  Fill(2000, 100);
+  for (const char* const text : {"end: '100100'", "limit: 400", "page_bytes: 65536 packed: true", "first: '101900'",
+                                 "count_only: true limit: 1000", "reverse: true limit: 3", "first: 'none'"}) {
+    EXPECT_TRUE(IsShort(text)) << text;
+  }
+  for (const char* const text :
+       {"limit: 500", "count_only: true", "min_mod_revision: 2000", "sort: SORT_VERSION limit: 1", "revision: 9999"}) {
+    EXPECT_FALSE(IsShort(text)) << text;
+  }
+  kv_.Apply({PutCommand("large", std::string(100'000, 'v'))});
+  EXPECT_FALSE(IsShort("first: 'large' page_bytes: 1")) << "a single key may exceed the limit of a page, but not this";
 }
 
 }  // namespace

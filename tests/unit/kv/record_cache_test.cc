@@ -71,18 +71,21 @@ TEST(RecordCacheTest, WhatIsLargerThanTheCacheIsNotKept) {
 }
 
 TEST(RecordCacheTest, WhatAViewOffersIsNeverTakenForTheCurrentRecord) {
-  const KeyRecord old{.counters = {.create_revision = 2, .modified = {.main = 2}, .version = 1}};
+  const KeyRecord old{.counters = {.create_revision = 2, .modified = {.main = 2}, .version = 1, .value_bytes = 3},
+                      .value = "old"};
   const KeyRecord current{.counters = {.create_revision = 2, .modified = {.main = 3}, .version = 2}};
+  std::string value;
   RecordCache cache(1 << 10);
   cache.Offer(EncodeKeyChange("k", old));
   EXPECT_EQ(cache.Find("k"), std::nullopt);
-  EXPECT_EQ(cache.FindAt("k", {.main = 2}), old);
-  EXPECT_EQ(cache.FindAt("k", {.main = 3}), std::nullopt);
+  EXPECT_TRUE(cache.ReadValueAt("k", 2, value));
+  EXPECT_EQ(value, "old");
+  EXPECT_FALSE(cache.ReadValueAt("k", 3, value));
 
   cache.Set(EncodeKeyChange("k", current));
   cache.Offer(EncodeKeyChange("k", old));
   EXPECT_EQ(cache.Find("k"), current);
-  EXPECT_EQ(cache.FindAt("k", {.main = 2}), std::nullopt);
+  EXPECT_FALSE(cache.ReadValueAt("k", 2, value));
 }
 
 }  // namespace

@@ -58,6 +58,7 @@ decree_test(NAME rpc_test LABEL unit
     port/port_test.cc
     port/rate_limiter_test.cc
     port/unary_reading_test.cc
+    page_keys_test.cc
     printable_test.cc
     process/log_file_test.cc
     process/logging_test.cc
