@@ -30,6 +30,7 @@
 #include "rpc/options/arguments.h"
 #include "rpc/options/checks.h"
 #include "rpc/options/layered_options.h"
+#include "rpc/options/read_option.h"
 #include "rpc/version.h"
 
 namespace decree::bench {
@@ -43,6 +44,7 @@ constexpr char kFooter[] =
     "\nExamples:\n"
     "  decree-bench --load put --in-flight 64\n"
     "  decree-bench --load get --preload --read stale --duration 30s\n"
+    "  decree-bench --mix put=5,get=95 --read bounded=200ms --read-at 127.0.0.1:7002\n"
     "  decree-bench --load ycsb-a --preload --keys 1000000 --plot ycsb-a.svg\n"
     "  decree-bench --mix put=50,get=50 --rate 5000 --json > mixed.json\n"
     "  decree-bench --target etcd --endpoints 127.0.0.1:2379 --load put";
@@ -54,7 +56,7 @@ struct Arguments {
   std::string load = "put";
   std::string mix;
   std::string distribution;
-  bool is_stale = false;
+  rpc::ReadOptions read;
   bool preload = false;
   bool preload_only = false;
   bool is_json = false;
@@ -80,11 +82,10 @@ void AddOptions(CLI::App& app, rpc::LayeredOptions& shared, Arguments& arguments
                      "-c, -d, -f")
           ->capture_default_str();
   app.add_option("--mix", arguments.mix, "Shares of kinds in place of a load, such as put=50,get=50")->excludes(load);
-  app.add_option_function<std::string>(
-         "--read", [&arguments](const std::string& mode) { arguments.is_stale = mode == "stale"; },
-         "How gets read; stale: at any node")
-      ->default_str("linearizable")
-      ->check(rpc::OneOf({"linearizable", "stale"}));
+  rpc::AddReadOptions(app, arguments.read, rpc::TokenFrom::kProgram);
+  app.add_option(
+      "--read-at", arguments.target_options.read_at,
+      "Where reads go: leader, any, or one of the endpoints; default: the leader if the mode needs it, else any");
   app.add_option("--distribution", arguments.distribution, "How keys are chosen; default: as the load says")
       ->check(rpc::OneOf({"uniform", "zipfian", "latest"}));
   app.add_option("--keys", arguments.workload.keys, "How many keys there are")->capture_default_str();
@@ -115,15 +116,31 @@ void AddOptions(CLI::App& app, rpc::LayeredOptions& shared, Arguments& arguments
       ->type_name("FILE");
 }
 
+Status CompleteReads(Arguments& arguments) {
+  const v1::ReadMode mode = arguments.read.mode;
+  std::string& at = arguments.target_options.read_at;
+  if (!at.empty() && at != "leader" && at != "any" && std::ranges::count(arguments.target_options.endpoints, at) == 0) {
+    return absl::InvalidArgumentError(StrCat("--read-at: \"", at, "\" is not leader, any, or one of --endpoints"));
+  }
+  if (mode == v1::READ_MODE_LINEARIZABLE) return OkStatus();
+  const bool has_ranges = arguments.workload.Has(Kind::kRange) || arguments.workload.Has(Kind::kCount);
+  if (arguments.target == "etcd" && (mode != v1::READ_MODE_STALE || has_ranges)) {
+    return absl::InvalidArgumentError("--read: etcd's reads can be linearizable, or stale gets");
+  }
+  if (at.empty() && rpc::IsLocal(mode)) at = "any";
+  arguments.load += StrCat(", ", rpc::NameOf(mode), " reads");
+  if (mode == v1::READ_MODE_STALE) {
+    auto& shares = arguments.workload.shares;
+    shares[static_cast<size_t>(Kind::kStaleGet)] += std::exchange(shares[static_cast<size_t>(Kind::kGet)], 0);
+  }
+  return OkStatus();
+}
+
 Status Complete(Arguments& arguments) {
   WorkloadOptions& workload = arguments.workload;
   RETURN_IF_ERROR(arguments.mix.empty() ? workload.SetLoad(arguments.load) : workload.SetMix(arguments.mix));
   if (!arguments.mix.empty()) arguments.load = arguments.mix;
-  if (arguments.is_stale) {
-    double& gets = workload.shares[static_cast<size_t>(Kind::kGet)];
-    workload.shares[static_cast<size_t>(Kind::kStaleGet)] += std::exchange(gets, 0);
-    arguments.load += ", stale reads";
-  }
+  RETURN_IF_ERROR(CompleteReads(arguments));
   const std::map<std::string, Keys> distributions{
       {"uniform", Keys::kUniform}, {"zipfian", Keys::kZipfian}, {"latest", Keys::kLatest}};
   if (!arguments.distribution.empty()) {
@@ -133,12 +150,11 @@ Status Complete(Arguments& arguments) {
   if (arguments.target == "etcd" && workload.Has(Kind::kAdd)) {
     return absl::InvalidArgumentError("etcd has no counters; the nearest load is modify");
   }
-  double led = 0;
-  for (const Kind kind : {Kind::kPut, Kind::kGet, Kind::kSwap, Kind::kModify, Kind::kInsert, Kind::kAdd, Kind::kRange,
-                          Kind::kTxn, Kind::kCount}) {
-    led += workload.shares[static_cast<size_t>(kind)];
+  TargetOptions& target = arguments.target_options;
+  target.needs_leader = arguments.preload || arguments.preload_only;
+  for (size_t kind = 0; kind < kKinds; ++kind) {
+    target.needs_leader |= workload.shares[kind] > 0 && IsLed(target, static_cast<Kind>(kind));
   }
-  arguments.target_options.needs_leader = led > 0 || arguments.preload || arguments.preload_only;
   const rpc::ClientOptions client{.endpoints = arguments.target_options.endpoints};
   RETURN_IF_ERROR(client.Validate());
   return arguments.options.Validate();
@@ -147,7 +163,7 @@ Status Complete(Arguments& arguments) {
 std::unique_ptr<Target> MakeTarget(const Arguments& arguments) {
   if (arguments.target == "etcd") return MakeEtcdTarget(arguments.target_options);
   if (arguments.target == "echo") return MakeEchoTarget(arguments.target_options);
-  return MakeDecreeTarget(arguments.target_options);
+  return MakeDecreeTarget(arguments.target_options, arguments.read);
 }
 
 // ---- While it runs ----

@@ -11,9 +11,11 @@
 #include "bench/store_target.h"
 #include "decree/v1/admin.grpc.pb.h"
 #include "decree/v1/kv.grpc.pb.h"
+#include "rpc/client/consistency.h"
 #include "rpc/client/pipeline.h"
 #include "rpc/failure.h"
 #include "rpc/page_keys.h"
+#include "rpc/read_options.h"
 
 namespace decree::bench {
 namespace {
@@ -46,24 +48,6 @@ void FillReply(const v1::TxnResponse& response, Reply& reply) {
   reply.swapped = response.succeeded();
   reply.revision = response.header().revision();
 }
-void FillReply(const v1::PipelinedResponse& response, Reply& reply) {
-  switch (response.response_case()) {
-    case v1::PipelinedResponse::kPut:
-      return FillReply(response.put(), reply);
-    case v1::PipelinedResponse::kGet:
-      return FillReply(response.get(), reply);
-    case v1::PipelinedResponse::kCompareAndSwap:
-      return FillReply(response.compare_and_swap(), reply);
-    case v1::PipelinedResponse::kAdd:
-      return FillReply(response.add(), reply);
-    case v1::PipelinedResponse::kRange:
-      return FillReply(response.range(), reply);
-    case v1::PipelinedResponse::kTxn:
-      return FillReply(response.txn(), reply);
-    default:
-      reply.status = absl::InternalError("the answer to a request of another kind");
-  }
-}
 
 std::string LeaderIn(const std::optional<v1::ErrorDetail>& detail) {
   return detail.has_value() && detail->safe_to_retry() ? detail->leader_address() : "";
@@ -71,8 +55,8 @@ std::string LeaderIn(const std::optional<v1::ErrorDetail>& detail) {
 
 class DecreeTarget final : public StoreTarget {
  public:
-  explicit DecreeTarget(const TargetOptions& options)
-      : StoreTarget(options), kv_(MakeStubs<v1::KV>()), admin_(MakeStubs<v1::Admin>()) {
+  DecreeTarget(const TargetOptions& options, const rpc::ReadOptions& read)
+      : StoreTarget(options), read_(read), kv_(MakeStubs<v1::KV>()), admin_(MakeStubs<v1::Admin>()) {
     for (const auto& channel : channels()) {
       pipelines_.push_back(std::make_unique<rpc::Pipeline>(v1::KV::NewStub(channel), queue(), clock(),
                                                            [this](Time when) { expires_.push_back(when); }));
@@ -103,8 +87,7 @@ class DecreeTarget final : public StoreTarget {
     v1::PipelinedRequest wire;
     v1::GetRequest& get = *wire.mutable_get();
     get.set_key(request.key);
-    get.set_no_forwarding(true);
-    get.set_read(request.kind == Kind::kStaleGet ? v1::READ_MODE_STALE : v1::READ_MODE_LINEARIZABLE);
+    SetReadOptions(request.kind, get);
     Send(request.kind, std::move(wire), waiter);
   }
 
@@ -154,14 +137,46 @@ class DecreeTarget final : public StoreTarget {
     range.set_first(request.key);
     range.set_end(request.end);
     range.set_count_only(request.kind == Kind::kCount);
-    range.set_no_forwarding(true);
+    SetReadOptions(request.kind, range);
     range.set_packed(!options().unpacked);
     Send(request.kind, std::move(wire), waiter);
   }
 
+  template <typename Read>
+  void SetReadOptions(Kind kind, Read& read) const {
+    read.set_no_forwarding(IsLed(options(), kind));
+    if (kind == Kind::kStaleGet) return read.set_read(v1::READ_MODE_STALE);
+    read_.ApplyTo(read);
+    if (read_.mode == v1::READ_MODE_AT_LEAST) seen_.ApplyTo(read);
+  }
+
+  template <typename Response>
+  void Take(const Response& response, Reply& reply) {
+    if (read_.mode == v1::READ_MODE_AT_LEAST) seen_.Observe(response.header());
+    FillReply(response, reply);
+  }
+  void Take(const v1::PipelinedResponse& response, Reply& reply) {
+    switch (response.response_case()) {
+      case v1::PipelinedResponse::kPut:
+        return Take(response.put(), reply);
+      case v1::PipelinedResponse::kGet:
+        return Take(response.get(), reply);
+      case v1::PipelinedResponse::kCompareAndSwap:
+        return Take(response.compare_and_swap(), reply);
+      case v1::PipelinedResponse::kAdd:
+        return Take(response.add(), reply);
+      case v1::PipelinedResponse::kRange:
+        return Take(response.range(), reply);
+      case v1::PipelinedResponse::kTxn:
+        return Take(response.txn(), reply);
+      default:
+        reply.status = absl::InternalError("the answer to a request of another kind");
+    }
+  }
+
   void Send(Kind kind, v1::PipelinedRequest wire, Waiter& waiter);
   void CallUnary(Kind kind, const v1::PipelinedRequest& wire, Waiter& waiter) {
-    const auto fill = [](const auto& response, Reply& reply) { FillReply(response, reply); };
+    const auto fill = [this](const auto& response, Reply& reply) { Take(response, reply); };
     switch (wire.request_case()) {
       case v1::PipelinedRequest::kPut:
         return Ask<v1::PutResponse>(kv_, kind, &Stub::PrepareAsyncPut, wire.put(), waiter, fill);
@@ -199,6 +214,8 @@ class DecreeTarget final : public StoreTarget {
 
   std::string LeaderNamedBy(const Call& call) const override { return LeaderIn(rpc::ReadErrorDetail(call.context)); }
 
+  const rpc::ReadOptions read_;
+  rpc::Consistency seen_;  // At-least reads ask for the newest state that any request has seen.
   const std::vector<std::unique_ptr<Stub>> kv_;
   const std::vector<std::unique_ptr<v1::Admin::Stub>> admin_;
   std::vector<std::unique_ptr<rpc::Pipeline>> pipelines_;  // one for each channel
@@ -220,7 +237,7 @@ class DecreeTarget::Pipelined final : public rpc::Pipeline::Request {
 
   void OnAnswer(v1::PipelinedResponse& answer) override {
     Reply reply;
-    FillReply(answer, reply);
+    target_.Take(answer, reply);
     End(reply);
   }
 
@@ -244,15 +261,15 @@ class DecreeTarget::Pipelined final : public rpc::Pipeline::Request {
 
 void DecreeTarget::Send(Kind kind, v1::PipelinedRequest wire, Waiter& waiter) {
   if (options().unary) return CallUnary(kind, wire, waiter);
-  const bool is_led = kind != Kind::kStaleGet;
-  rpc::Pipeline& pipeline = *pipelines_[is_led ? ChannelTo(leader()) : AnyChannel()];
-  pipeline.SendLater(*new Pipelined(*this, is_led, std::move(wire), waiter), clock().Now() + options().timeout);
+  rpc::Pipeline& pipeline = *pipelines_[ChannelFor(kind)];
+  pipeline.SendLater(*new Pipelined(*this, IsLed(options(), kind), std::move(wire), waiter),
+                     clock().Now() + options().timeout);
 }
 
 }  // namespace
 
-std::unique_ptr<Target> MakeDecreeTarget(const TargetOptions& options) {
-  return std::make_unique<DecreeTarget>(options);
+std::unique_ptr<Target> MakeDecreeTarget(const TargetOptions& options, const rpc::ReadOptions& read) {
+  return std::make_unique<DecreeTarget>(options, read);
 }
 
 }  // namespace decree::bench

@@ -247,7 +247,7 @@ void Load::Note(Kind kind, Duration latency, const Reply& reply, Time now) {
   if (is_measuring_) {
     result_.longest_gap = std::max(result_.longest_gap, now - last_success_);
     result_.latency[static_cast<size_t>(kind)].Add(latency);
-    const bool is_read = kind == Kind::kGet || kind == Kind::kStaleGet || kind == Kind::kRange || kind == Kind::kCount;
+    const bool is_read = IsRead(kind);
     if (is_read && !reply.found) ++result_.not_found;
     if ((kind == Kind::kSwap || kind == Kind::kModify || kind == Kind::kTxn) && !reply.swapped) ++result_.swaps_lost;
   }

@@ -15,7 +15,7 @@ read_options() {
       numbers) pattern="$number( $number)*" wanted='whole numbers, such as "1 64"' ;;
       size) pattern="$number(B|KiB|MiB)?" wanted="a size, such as 256B or 1KiB" ;;
       systems) pattern='(decree|etcd)( (decree|etcd))?' wanted='decree, etcd or "decree etcd"' ;;
-      directory) pattern=.+ wanted="a directory" ;;
+      directory | file) pattern=.+ wanted="a ${BASH_REMATCH[1]}" ;;
     esac
     [[ ${2:-} =~ ^$pattern$ ]] || wrong_usage "$1 needs $wanted"
     printf -v "$(tr - _ <<<"${1#--}")" %s "$2"

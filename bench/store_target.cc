@@ -1,5 +1,6 @@
 #include "bench/store_target.h"
 
+#include <algorithm>
 #include <thread>
 
 namespace decree::bench {
@@ -9,6 +10,18 @@ constexpr Duration kAskTimeout = Milliseconds(500);
 constexpr Duration kAskPause = Milliseconds(50);
 
 }  // namespace
+
+bool IsLed(const TargetOptions& options, Kind kind) {
+  if (!IsRead(kind)) return true;
+  return options.read_at.empty() ? kind != Kind::kStaleGet : options.read_at == "leader";
+}
+
+size_t StoreTarget::ChannelFor(Kind kind) {
+  if (IsLed(options(), kind)) return ChannelTo(leader_);
+  const std::vector<std::string>& all = options().endpoints;
+  const auto named = std::ranges::find(all, options().read_at);
+  return named == all.end() ? AnyChannel() : ChannelTo(static_cast<size_t>(named - all.begin()));
+}
 
 Status StoreTarget::Connect(Duration timeout) {
   const Time deadline = clock().Now() + timeout;

@@ -1,5 +1,6 @@
 #pragma once
-// What replicated stores share as targets: a leader, which all but stale reads are sent to.
+// What replicated stores share as targets: a leader, which writes are sent to, and reads unless they are told
+// otherwise.
 
 #include <cstddef>
 #include <string>
@@ -35,13 +36,13 @@ class StoreTarget : public GrpcTarget {
   // endpoint.
   bool OnLeaderFailed(const Status& status, const std::string& named, size_t asked);
 
-  // Calls the stub of a channel to whoever leads, or for a stale read to whoever is next. `fill` completes
-  // the reply to a call that succeeded.
+  size_t ChannelFor(Kind kind);
+  // Calls the stub of that channel. `fill` completes the reply to a call that succeeded.
   template <typename Response, typename Stubs, typename Method, typename Message, typename Fill>
   void Ask(const Stubs& stubs, Kind kind, Method method, const Message& message, Waiter& waiter, Fill fill) {
-    const bool is_led = kind != Kind::kStaleGet;
+    const bool is_led = IsLed(options(), kind);
     const size_t asked = leader_;
-    StartCall<Response>(*stubs[is_led ? ChannelTo(asked) : AnyChannel()], method, message,
+    StartCall<Response>(*stubs[ChannelFor(kind)], method, message,
                         [this, is_led, asked, &waiter, fill = std::move(fill)](auto& call) {
                           Reply reply{.status = ToStatus(call.status)};
                           if (reply.status.ok()) {

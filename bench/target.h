@@ -13,6 +13,10 @@
 #include "paxos/base/status.h"
 #include "paxos/base/time.h"
 
+namespace decree::rpc {
+struct ReadOptions;
+}
+
 namespace decree::bench {
 
 struct Request {
@@ -44,9 +48,12 @@ struct TargetOptions {
   std::vector<std::string> endpoints;  // HOST:PORT
   size_t channels = 8;                 // connections to each endpoint
   Duration timeout = Seconds(5);       // of each request
-  bool needs_leader = true;            // false: all requests are stale reads
-  bool unary = false;                  // Decree only: a call for each request instead of pipelines
-  bool unpacked = false;               // Decree only: a message for each key of a range
+  bool needs_leader = true;            // false: no request is for the leader
+  // Where reads go: "leader", "any", or one of the endpoints. If empty, stale gets go to any and the others to the
+  // leader.
+  std::string read_at{};
+  bool unary = false;     // Decree only: a call for each request instead of pipelines
+  bool unpacked = false;  // Decree only: a message for each key of a range
 };
 
 class Target {
@@ -60,7 +67,10 @@ class Target {
   virtual void Poll(Time until) = 0;
 };
 
-std::unique_ptr<Target> MakeDecreeTarget(const TargetOptions& options);
+// Whether requests of this kind go to the leader.
+bool IsLed(const TargetOptions& options, Kind kind);
+
+std::unique_ptr<Target> MakeDecreeTarget(const TargetOptions& options, const rpc::ReadOptions& read);
 std::unique_ptr<Target> MakeEtcdTarget(const TargetOptions& options);
 std::unique_ptr<Target> MakeEchoTarget(const TargetOptions& options);
 

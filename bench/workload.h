@@ -15,20 +15,23 @@ namespace decree::bench {
 
 enum class Kind {
   kPut,
-  kGet,  // linearizable
+  kGet,  // linearizable unless the options say otherwise, like ranges and counts
   kStaleGet,
   kSwap,    // compare-and-swap on the revision that was last seen of the key
   kModify,  // a read, and a swap on what it saw
   kInsert,  // a put of a key that is new
   kAdd,     // adds 1 to a counter; counters have keys of their own
-  kRange,   // a linearizable read of `kRangeKeys` keys in a row
+  kRange,   // a read of `kRangeKeys` keys in a row
   kTxn,     // compares a key's revision, which always holds, and puts that key and the next
-  kCount,   // a linearizable count of the keys
+  kCount,   // a count of the keys
 };
 inline constexpr size_t kKinds = 10;
 inline constexpr uint32_t kRangeKeys = 100;
 
 std::string_view KindName(Kind kind);
+constexpr bool IsRead(Kind kind) {
+  return kind == Kind::kGet || kind == Kind::kStaleGet || kind == Kind::kRange || kind == Kind::kCount;
+}
 
 enum class Keys { kUniform, kZipfian, kLatest };
 

@@ -8,7 +8,9 @@ _decree_values() {
   line=$(grep -E -- "^  $2 ([A-Z:]{4,})( |$)" <<<"$1") || return 1
   case $line in
     "  $2 FILE"* | "  $2 DIRECTORY"*) echo FILE ;;
-    "  $2 TEXT"*) sed -nE 's/.*\[([a-z]+((, | or )[a-z]+)+)(;.*)?\]$/\1/p' <<<"$line" | sed -E 's/, | or / /g' ;;
+    "  $2 TEXT"*)
+      sed -nE 's/=[A-Z]+/=/g; s/.*\[([a-z]+((, | or )[a-z=-]+)+)(;.*)?\]$/\1/p' <<<"$line" | sed -E 's/, | or / /g'
+      ;;
   esac
 }
 

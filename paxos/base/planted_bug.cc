@@ -39,6 +39,9 @@ constexpr std::array kNames = {
     std::pair{PlantedBug::kGuardAcceptsAnyHolder, "guard-accepts-any-holder"},
     std::pair{PlantedBug::kCompareSeesOwnWrites, "compare-sees-own-writes"},
     std::pair{PlantedBug::kRefusalKeepsWrites, "refusal-keeps-writes"},
+    std::pair{PlantedBug::kStampedLate, "stamped-late"},
+    std::pair{PlantedBug::kTokenIgnored, "token-ignored"},
+    std::pair{PlantedBug::kLeaseLookedAtEarly, "lease-looked-at-early"},
 };
 
 }  // namespace

@@ -40,6 +40,9 @@ enum class PlantedBug {
   kGuardAcceptsAnyHolder,     // A guard holds as long as its key exists, whoever has created it.
   kCompareSeesOwnWrites,      // The compares of a nested transaction see the writes before it.
   kRefusalKeepsWrites,        // A transaction that is refused keeps what it has written so far.
+  kStampedLate,               // A state counts as current when the echo arrives, not when its stamp left.
+  kTokenIgnored,              // A read is served by a node that lacks its token's revision.
+  kLeaseLookedAtEarly,        // A read relies on what the lease was before the request arrived.
 };
 
 #ifdef DECREE_PLANTED_BUGS

@@ -29,6 +29,10 @@ constexpr Duration Seconds(int64_t count) { return std::chrono::seconds(count); 
 constexpr int64_t ToMilliseconds(Duration duration) {
   return std::chrono::duration_cast<std::chrono::milliseconds>(duration).count();
 }
+// For bounds, which must not come out lower than they are. `duration` must not be negative.
+constexpr uint64_t ToMicrosecondsUp(Duration duration) {
+  return static_cast<uint64_t>(std::chrono::ceil<std::chrono::microseconds>(duration).count());
+}
 
 class Clock {
  public:

@@ -12,6 +12,7 @@ add_library(decree_paxos_core STATIC
   leader/read_index.cc
   leader/reads.cc
   leader/round_trips.cc
+  leader/stamps.cc
   learner/catch_up.cc
   learner/fetch_window.cc
   learner/learner.cc
@@ -37,6 +38,7 @@ add_library(decree_paxos_core STATIC
   replica.cc
   replica_election.cc
   replica_membership.cc
+  replica_reads.cc
 )
 add_library(decree::paxos_core ALIAS decree_paxos_core)
 target_link_libraries(decree_paxos_core PUBLIC decree::paxos_base)

@@ -118,6 +118,7 @@ void Replica::OnApplied(const StateDigest& state, Time now, Output& out) {
   applied_ = state.slot;
   unapplied_since_ = kTimeNever;
   states_.OnApplied(state);
+  reads_.stamps().OnApplied(applied_);
   DropTail();
   EndInput(now, out);
 }
@@ -226,7 +227,8 @@ void Replica::Dispatch(const Envelope& envelope, Time now, Output& out) {
                         [&](const Accepted& m) { OnAccepted(envelope, m); },
                         [&](const Nack& m) { OnNack(envelope, m, now, out); },
                         [&](const Heartbeat& m) { OnHeartbeat(envelope, m, now, out); },
-                        [&](const HeartbeatAck& m) { OnHeartbeatAck(envelope, m, now); },
+                        [&](const HeartbeatAck& m) { OnHeartbeatAck(envelope, m, now, out); },
+                        [&](const StampEcho& m) { OnEcho(envelope, m, now); },
                         [&](const Waiver& m) { OnWaiver(envelope, m, now, out); },
                         [&](const StandNow& m) { OnStandNow(envelope, m, now, out); },
                         [&](const Fetch& m) { OnFetch(envelope, m, out); },
@@ -572,59 +574,6 @@ void Replica::OnNack(const Envelope& envelope, const Nack& nack, Time now, Outpu
   RARE_CASE("a candidate was refused because of a lease");
   // Others may still make a quorum, but our own promise is needed for our ballot.
   if (envelope.from == self_.node) StepDown("lease_granted_elsewhere", now, out);
-}
-
-// ---- Reads ----
-
-void Replica::Read(ReadId id, Time now, Output& out) {
-  BeginInput(now, out);
-  if (!has_good_state()) {
-    reads_.Refuse(id, RefusedRead::Reason::kNoLeader, outbox_, out);
-  } else if (reads_.IsFull()) {
-    reads_.Refuse(id, RefusedRead::Reason::kOverloaded, outbox_, out);
-  } else if (leadership_) {
-    reads_.AddAtLeader(id, ViewForReads(now), outbox_, out);
-  } else if (leader_ != kNoNode) {
-    reads_.Ask(id);
-  } else {
-    reads_.Refuse(id, RefusedRead::Reason::kNoLeader, outbox_, out);
-  }
-  EndInput(now, out);
-}
-
-void Replica::OnReadIndexRequest(const Envelope& envelope, const ReadIndexRequest& request, Time now, Output& out) {
-  const RemoteRead reader{.from = envelope.from, .life = envelope.from_life, .request = request.request};
-  if (leadership_ && !reads_.IsFull()) {
-    reads_.AddAtLeader(reader, ViewForReads(now), outbox_, out);
-  } else {
-    reads_.Refuse(reader, RefusedRead::Reason::kLeaderChanged, outbox_, out);
-  }
-}
-
-void Replica::OnReadIndexAnswer(const Envelope& envelope, const ReadIndexAnswer& answer, Time now, Output& out) {
-  if (!reads_.OnAnswer(answer, out) || !answer.served) return;
-  // A leader speaks for its own ballot only, so this says nothing of another one that is followed by now.
-  if (leader_ != envelope.from || leader_ballot_ != answer.ballot) return;
-  learner_.OnAnnounced(envelope.from, envelope.from_life, answer.ballot, answer.index, now);
-}
-
-bool Replica::MayServeReads() const {
-  if (!leadership_) return false;
-  if (IsPlanted(PlantedBug::kReadBeforeRecovery)) return true;
-  return proposer_.HasRecovered() && applied_ >= proposer_.recovery_end();
-}
-
-LeaderView Replica::ViewForReads(Time now) const {
-  return {.ballot = proposer_.ballot(),
-          .chosen_index = chosen_index(),
-          .is_current = MayServeReads(),
-          .holds_lease = LeaseLeft(now) > Duration::zero(),
-          .last_probe = leadership_->lease().last_probe()};
-}
-
-void Replica::ServeReads(Time now, Output& out) {
-  if (!leadership_ || !reads_.AnyAtLeader()) return;
-  reads_.AdvanceAtLeader(ViewForReads(now), leadership_->lease().ConfirmedProbe(configuration_), outbox_, out);
 }
 
 // ---- Catch-up ----

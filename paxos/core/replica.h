@@ -96,8 +96,8 @@ class Replica {
   ProposeResult Propose(ProposalId id, CommandBytes command, Time deadline, Room needed = Room::kForAll);
   // The room on this node's own disk, whenever that changes.
   void SetDisk(DiskRoom disk) { acceptor_.SetDisk(std::move(disk)); }
-  // Asks for a linearizable read. Granted at once under the lease, else after a round of messages.
-  void Read(ReadId id, Time now, Output& out);
+  // Asks for a linearizable read. Granted at once under the lease, if that will do, else after a round of messages.
+  void Read(ReadId id, Time now, Output& out, ReadProof proof = ReadProof::kLeaseOrRound);
   // Proposes what has gathered and asks for what reads need, to be called when all inputs at hand
   // are in: a batch is whatever came while the last one was on its way.
   void Flush(Time now, Output& out);
@@ -182,6 +182,8 @@ class Replica {
   Time LeaseUntil() const;
   // How much longer that is; zero if not at all.
   Duration LeaseLeft(Time now) const;
+  // What is applied misses no write that was completed longer ago, as far as echoes prove; nothing if none does.
+  std::optional<Duration> Staleness(Time now) const;
   const ReadCounts& read_counts() const { return reads_.counts(); }
   // Whose disk keeps a leader from proposing what needs so much room; nothing if there is enough.
   std::optional<FullDisk> FindFullDisk(Room needed) const;
@@ -215,7 +217,8 @@ class Replica {
   void OnAccepted(const Envelope& envelope, const Accepted& accepted);
   void OnNack(const Envelope& envelope, const Nack& nack, Time now, Output& out);
   void OnHeartbeat(const Envelope& envelope, const Heartbeat& heartbeat, Time now, Output& out);
-  void OnHeartbeatAck(const Envelope& envelope, const HeartbeatAck& ack, Time now);
+  void OnHeartbeatAck(const Envelope& envelope, const HeartbeatAck& ack, Time now, Output& out);
+  void OnEcho(const Envelope& envelope, const StampEcho& echo, Time now);
   void OnWaiver(const Envelope& envelope, const Waiver& waiver, Time now, Output& out);
   void OnStandNow(const Envelope& envelope, const StandNow& stand, Time now, Output& out);
   void OnFetch(const Envelope& envelope, const Fetch& fetch, Output& out);
@@ -315,6 +318,8 @@ class Replica {
   // While leading.
   LeaderView ViewForReads(Time now) const;
   void ServeReads(Time now, Output& out);
+  // The sender has told a chosen index of this ballot beside what it answers.
+  void OnIndexTold(const Envelope& envelope, Ballot ballot, Slot index, Time now);
 
   const Options options_;
   const Identity self_;

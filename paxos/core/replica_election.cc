@@ -143,7 +143,7 @@ void Replica::OnHeartbeat(const Envelope& envelope, const Heartbeat& heartbeat, 
   FollowLeader(envelope, heartbeat.ballot, heartbeat.chosen_index, now, out);
 }
 
-void Replica::OnHeartbeatAck(const Envelope& envelope, const HeartbeatAck& ack, Time now) {
+void Replica::OnHeartbeatAck(const Envelope& envelope, const HeartbeatAck& ack, Time now, Output& out) {
   if (!leadership_ || ack.ballot != proposer_.ballot()) return;
   const Time before = VLOG_IS_ON(1) ? leadership_->lease().HeldUntil(configuration_) : kTimeNever;
   leadership_->OnHeartbeatAck(envelope.from, ack, now);
@@ -153,6 +153,9 @@ void Replica::OnHeartbeatAck(const Envelope& envelope, const HeartbeatAck& ack, 
                             << " ms=" << ToMilliseconds(until - now);
   }
   proposer_.OnVoterKnows(envelope.from, ack.chosen_index);
+  if (!ack.stamp.has_value()) return;
+  reads_.AddStamp({.from = envelope.from, .life = envelope.from_life, .stamp = *ack.stamp}, ViewForReads(now), outbox_,
+                  out);
 }
 
 void Replica::OnWaiver(const Envelope& envelope, const Waiver& waiver, Time now, Output& out) {

@@ -112,16 +112,22 @@ void Node::Propose(CommandBytes command, Time deadline, OnProposalEnd done, Room
 }
 
 bool Node::ReadUnderLease() {
-  if (!published_.Look().Covers(clock_.Now(), state_machine_.applied())) return false;
+  const Time now = IsPlanted(PlantedBug::kLeaseLookedAtEarly) ? led_until_ : clock_.Now();
+  if (!published_.Look().Covers(now, state_machine_.applied())) return false;
   ++reads_under_lease_;
   return true;
 }
 
-void Node::Read(OnReadEnd done) {
-  if (ReadUnderLease()) return done({.granted = true});
+std::optional<Duration> Node::Staleness() const {
+  const Time now = clock_.Now();
+  return published_.Look().Covers(now, state_machine_.applied()) ? Duration::zero() : replica_.Staleness(now);
+}
+
+void Node::Read(OnReadEnd done, ReadProof proof) {
+  if (proof == ReadProof::kLeaseOrRound && ReadUnderLease()) return done({.granted = true});
   const ReadId id(next_request_++);
   reading_.emplace(id.value(), std::move(done));
-  replica_.Read(id, clock_.Now(), out_);
+  replica_.Read(id, clock_.Now(), out_, proof);
 }
 
 TransferResult Node::TransferLeadership(NodeId heir) { return replica_.TransferLeadership(heir, clock_.Now(), out_); }

@@ -85,9 +85,12 @@ class Node {
   void Propose(CommandBytes command, Time deadline, OnProposalEnd done, Room needed = Room::kForAll);
   // `done` is called once, in this call or a later Turn, as soon as the state machine is fresh
   // enough for a linearizable read.
-  void Read(OnReadEnd done);
+  void Read(OnReadEnd done, ReadProof proof = ReadProof::kLeaseOrRound);
   // Whether the state machine may be read at once, under the lease.
   bool ReadUnderLease();
+  // The state machine misses no write that was completed longer ago: zero under the lease, else as in
+  // Replica::Staleness.
+  std::optional<Duration> Staleness() const;
   // See Replica::TransferLeadership.
   TransferResult TransferLeadership(NodeId heir = kNoNode);
   // See Replica::ChangeMembers.

@@ -29,4 +29,4 @@ target_link_libraries(decree_cli PUBLIC decree::client decree::backup_files PRIV
 
 add_executable(decree decree_main.cc syntax/arguments.cc syntax/cluster_commands.cc syntax/file_commands.cc
   syntax/key_commands.cc)
-target_link_libraries(decree PRIVATE decree_cli decree::options)
+target_link_libraries(decree PRIVATE decree_cli decree::read_option)

@@ -23,13 +23,11 @@ using nlohmann::json;
 
 void Print(const json& object) { PrintJson(std::cout, object); }
 
-const char* NameOf(v1::ReadMode read) { return read == v1::READ_MODE_STALE ? "stale" : "linearizable"; }
-
-std::future<StatusOr<v1::GetResponse>> StartGet(Client& client, const std::string& key, v1::ReadMode read) {
+std::future<StatusOr<v1::GetResponse>> StartGet(Client& client, const std::string& key, const ReadOptions& read) {
   auto promise = std::make_shared<std::promise<StatusOr<v1::GetResponse>>>();
   v1::GetRequest request;
   request.set_key(key);
-  request.set_read(read);
+  read.ApplyTo(request);
   client.Get(std::move(request),
              [promise](StatusOr<v1::GetResponse> response) { promise->set_value(std::move(response)); });
   return promise->get_future();
@@ -98,6 +96,8 @@ void AddReason(const v1::ErrorDetail& detail, json& object) {
   if (detail.reason() == v1::ErrorDetail::REASON_UNSPECIFIED) return;
   object["reason"] = v1::ErrorDetail::Reason_Name(detail.reason());
   if (detail.refused_operation() != 0) object["operation"] = detail.refused_operation();
+  if (detail.has_staleness_us()) object["staleness_us"] = detail.staleness_us();
+  if (detail.newest_revision() != 0) object["newest_revision"] = detail.newest_revision();
   if (detail.reason() == v1::ErrorDetail::REASON_OUT_OF_BOUNDS) object["current"] = detail.current_number();
   if (detail.reason() == v1::ErrorDetail::REASON_GUARD)
     object["create_revision"] = detail.guard_key().create_revision();
@@ -151,7 +151,7 @@ void PrintValue(const std::string& value) {
   if (isatty(STDOUT_FILENO) != 0) std::cout << '\n';
 }
 
-int Get(Client& client, const Output& output, const std::vector<std::string>& keys, v1::ReadMode read) {
+int Get(Client& client, const Output& output, const std::vector<std::string>& keys, const ReadOptions& read) {
   constexpr size_t kInFlightMax = 256;
   std::deque<std::future<StatusOr<v1::GetResponse>>> in_flight;
   int code = kDone;

@@ -32,7 +32,7 @@ StatusOr<std::string> ReadValue(const std::string& argument);
 Status CheckStandardInput();
 
 // Prints the bare value of a single key, or a line for each of several, as `import` takes them (line_format.h).
-int Get(Client& client, const Output& output, const std::vector<std::string>& keys, v1::ReadMode read);
+int Get(Client& client, const Output& output, const std::vector<std::string>& keys, const ReadOptions& read);
 // Lets go of all revisions below this one; 0 means the newest that there is.
 int Compact(Client& client, const Output& output, uint64_t revision);
 // Prints what became of a write that failed. With `settle`, a write that was not carried out yet never will be.

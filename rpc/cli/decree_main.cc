@@ -3,6 +3,7 @@
 #include <signal.h>
 
 #include <iostream>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -34,6 +35,11 @@ constexpr char kFooter[] =
 
 static_assert(int{kWrongUsage} == rpc::kWrongUsage);
 
+std::optional<Prefer> PreferenceNamed(const std::string& name) {
+  if (name.empty()) return std::nullopt;
+  return name == "nearest" ? Prefer::kNearest : name == "leader" ? Prefer::kLeader : Prefer::kSpread;
+}
+
 int Main(int argc, char** argv) {
   FLAGS_logtostderr = true;
   FLAGS_minloglevel = google::ERROR;
@@ -47,6 +53,9 @@ int Main(int argc, char** argv) {
   all.Add("endpoints", arguments.endpoints, "The nodes, separated by commas")->delimiter(',')->check(Address());
   all.AddDuration("timeout", arguments.timeout, "How long a request may take, retries included", Milliseconds(1),
                   Seconds(86'400));
+  all.Add("prefer", arguments.prefer,
+          "Which node a read asks first; default: the leader if the mode needs it, else all in turn")
+      ->check(OneOf({"nearest", "leader", "spread"}));
   all.AddFlag("json", arguments.output.json, "Print JSON");
   AddKeyCommands(app, arguments);
   AddFileCommands(app, arguments);
@@ -57,6 +66,7 @@ int Main(int argc, char** argv) {
   ClientOptions options;
   options.endpoints = arguments.endpoints;
   options.timeout = arguments.timeout;
+  options.prefer = PreferenceNamed(arguments.prefer);
   options.sessions = arguments.has_session;
   StatusOr<std::unique_ptr<Client>> client = Client::Create(std::move(options));
   if (!client.ok()) return all.Refuse("--" + std::string(client.status().message()), std::cerr);

@@ -35,7 +35,7 @@ class Exporter {
     range_.set_first(request.prefix);
     range_.set_end(kv::PrefixEnd(request.prefix));
     range_.set_revision(request.revision);
-    range_.set_read(request.read);
+    request.read.ApplyTo(range_);
     range_.set_packed(true);
   }
 

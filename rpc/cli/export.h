@@ -13,7 +13,7 @@ struct ExportRequest {
   std::string file;  // "-" means standard output
   std::string prefix;
   uint64_t revision = 0;  // 0 means the newest
-  v1::ReadMode read = v1::READ_MODE_LINEARIZABLE;
+  ReadOptions read;
   bool is_resumed = false;  // goes on with what an interrupted export has left
 };
 

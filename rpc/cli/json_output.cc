@@ -32,7 +32,10 @@ void SetBytes(json& object, const std::string& name, const std::string& bytes) {
 }
 
 json ToJson(const v1::ResponseHeader& header) {
-  return {{"node", header.node()}, {"revision", header.revision()}, {"store_epoch", header.store_epoch()}};
+  json object{{"node", header.node()}, {"revision", header.revision()}, {"store_epoch", header.store_epoch()}};
+  if (!header.token().empty()) object["token"] = header.token();
+  if (header.has_staleness_us()) object["staleness_us"] = header.staleness_us();
+  return object;
 }
 
 json ToJson(const v1::KeyValue& kv) { return ToJson(ViewOf(kv)); }

@@ -3,8 +3,11 @@ add_library(decree_client STATIC
   attempt_error.cc
   client.cc
   client_core.cc
+  client_core_reads.cc
   client_core_sessions.cc
   client_loop.cc
+  consistency.cc
+  distances.cc
   endpoints.cc
   pipeline.cc
   range_reader.cc

@@ -31,7 +31,12 @@ Status CheckPositive(const char* name, Duration value) {
   return absl::InvalidArgumentError(StrCat(name, " is ", ToMilliseconds(value), " ms; it must be above 0"));
 }
 
-Kind KindOf(v1::ReadMode read) { return read == v1::READ_MODE_STALE ? Kind::kStaleRead : Kind::kRead; }
+template <typename Method>
+void StartRead(ClientCore& core, typename Method::Request request, Client::Callback<typename Method::Response> done) {
+  if (core.options().consistency != nullptr) core.options().consistency->ApplyTo(request);
+  const Kind kind = IsLocal(request.read()) ? Kind::kLocalRead : Kind::kRead;
+  core.Start<Method>(kind, std::move(request), std::move(done));
+}
 
 }  // namespace
 
@@ -51,8 +56,8 @@ Status ClientOptions::Validate() const {
   RETURN_IF_ERROR(CheckPositive("timeout", timeout));
   RETURN_IF_ERROR(CheckPositive("attempt_timeout", attempt_timeout));
   if (broken_time < Duration::zero()) return absl::InvalidArgumentError("broken_time is negative");
-  if (!v1::ReadMode_IsValid(read)) {
-    return absl::InvalidArgumentError(StrCat("read is ", static_cast<int>(read), ", which is no mode of reading"));
+  if (!v1::ReadMode_IsValid(read.mode)) {
+    return absl::InvalidArgumentError(StrCat("read is ", static_cast<int>(read.mode), ", which is no mode of reading"));
   }
   return OkStatus();
 }
@@ -75,18 +80,15 @@ void Client::Put(v1::PutRequest request, Callback<v1::PutResponse> done) {
 }
 
 void Client::Get(v1::GetRequest request, Callback<v1::GetResponse> done) {
-  const Kind kind = KindOf(request.read());
-  core_->Start<GetMethod>(kind, std::move(request), std::move(done));
+  StartRead<GetMethod>(*core_, std::move(request), std::move(done));
 }
 
 void Client::Range(v1::RangeRequest request, Callback<v1::RangeResponse> done) {
-  const Kind kind = KindOf(request.read());
-  core_->Start<RangeMethod>(kind, std::move(request), std::move(done));
+  StartRead<RangeMethod>(*core_, std::move(request), std::move(done));
 }
 
 void Client::History(v1::HistoryRequest request, Callback<v1::HistoryResponse> done) {
-  const Kind kind = KindOf(request.read());
-  core_->Start<HistoryMethod>(kind, std::move(request), std::move(done));
+  StartRead<HistoryMethod>(*core_, std::move(request), std::move(done));
 }
 
 void Client::Delete(v1::DeleteRequest request, Callback<v1::DeleteResponse> done) {
@@ -126,8 +128,8 @@ void Client::Append(v1::AppendRequest request, Callback<v1::AppendResponse> done
 }
 
 void Client::Txn(v1::TxnRequest request, Callback<v1::TxnResponse> done) {
-  const Kind kind = kv::IsReadOnly(request) ? KindOf(request.read()) : Kind::kWrite;
-  core_->Start<TxnMethod>(kind, std::move(request), std::move(done));
+  if (kv::IsReadOnly(request)) return StartRead<TxnMethod>(*core_, std::move(request), std::move(done));
+  core_->Start<TxnMethod>(Kind::kWrite, std::move(request), std::move(done));
 }
 
 void Client::Compact(uint64_t revision, Callback<v1::CompactResponse> done) {
@@ -181,10 +183,10 @@ StatusOr<v1::PutResponse> Client::Put(std::string key, std::string value) {
 
 StatusOr<v1::GetResponse> Client::Get(std::string key) { return Get(std::move(key), options().read); }
 
-StatusOr<v1::GetResponse> Client::Get(std::string key, v1::ReadMode read) {
+StatusOr<v1::GetResponse> Client::Get(std::string key, const ReadOptions& read) {
   v1::GetRequest request;
   request.set_key(std::move(key));
-  request.set_read(read);
+  read.ApplyTo(request);
   return Await<v1::GetResponse>(*core_,
                                 [&](Callback<v1::GetResponse> done) { Get(std::move(request), std::move(done)); });
 }

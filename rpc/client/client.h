@@ -22,6 +22,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -30,11 +31,20 @@
 #include "paxos/base/status.h"
 #include "paxos/base/time.h"
 #include "rpc/client/backoff.h"
+#include "rpc/client/consistency.h"
 #include "rpc/client/retry_budget.h"
+#include "rpc/read_options.h"
 
 namespace decree::rpc {
 
 class ClientCore;
+
+// Which node a read is sent to first. If that one cannot serve it, others are asked.
+enum class Prefer {
+  kLeader,
+  kNearest,  // by round trips, which are measured every few seconds while there are reads
+  kSpread,   // all in turn
+};
 
 struct ClientOptions {
   // HOST:PORT of some or all nodes.
@@ -47,8 +57,12 @@ struct ClientOptions {
   Duration attempt_timeout = Seconds(2);
   // Without a session, a write is only sent again if it was certainly not carried out.
   bool sessions = true;
-  // The read mode of the blocking `Get` without a mode. All other reads name theirs in the request.
-  v1::ReadMode read = v1::READ_MODE_LINEARIZABLE;
+  // For the blocking `Get` of a key alone. All other reads name theirs in the request: see `ReadOptions::ApplyTo`.
+  ReadOptions read;
+  // If not set, linearizable and quorum reads go to the leader, and the others are spread.
+  std::optional<Prefer> prefer;
+  // If set, it observes every answer and is applied to every read.
+  std::shared_ptr<Consistency> consistency;
   // The most bytes that unanswered requests may have, counting each as 1,024 bytes more than it has. Further requests
   // are refused.
   size_t pending_bytes_max = 64 << 20;
@@ -131,7 +145,7 @@ class Client {
   StatusOr<v1::PutResponse> Put(v1::PutRequest request);
   StatusOr<v1::PutResponse> Put(std::string key, std::string value);
   StatusOr<v1::GetResponse> Get(std::string key);
-  StatusOr<v1::GetResponse> Get(std::string key, v1::ReadMode read);
+  StatusOr<v1::GetResponse> Get(std::string key, const ReadOptions& read);
   StatusOr<v1::RangeResponse> Range(v1::RangeRequest request);
   StatusOr<v1::HistoryResponse> History(v1::HistoryRequest request);
   StatusOr<v1::DeleteResponse> Delete(v1::DeleteRequest request);

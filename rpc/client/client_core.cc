@@ -34,6 +34,8 @@ uint64_t RandomSeed() {
   return uint64_t{device()} << 32 | device();
 }
 
+bool IsTooStale(const AttemptError& error) { return error.detail.reason() == v1::ErrorDetail::REASON_TOO_STALE; }
+
 AttemptError ClosingError() { return LocalError(absl::StatusCode::kCancelled, "the client is shutting down"); }
 
 // gRPC would refuse the request without saying whether it was carried out.
@@ -48,6 +50,7 @@ AttemptError TooLargeError(const Operation& operation) {
 ClientCore::ClientCore(ClientOptions options)
     : options_(std::move(options)),
       endpoints_(options_.endpoints, 0, options_.broken_time),
+      distances_(options_.endpoints.size()),
       budget_(options_.retry_budget, PosixClock().Now()),
       random_(RandomSeed()),
       loop_([this] {
@@ -154,8 +157,9 @@ Endpoints::Choice ClientCore::Choose(const Operation& operation, Time now) {
   switch (operation.kind) {
     case Operation::Kind::kOneNode:
       return {.endpoint = operation.endpoint};
-    case Operation::Kind::kStaleRead:
-      return endpoints_.ChooseAny(now);
+    case Operation::Kind::kRead:
+    case Operation::Kind::kLocalRead:
+      return ChooseForRead(operation, now);
     default:
       return endpoints_.ChooseForLeader(now);
   }
@@ -170,6 +174,7 @@ void ClientCore::Begin(Operation& operation, Work& work) {
   }
   if (options_.sessions && operation.IsWrite() && !EnterSession(operation, work)) return;
   if (!parked_.empty() && NeedsLeader(operation)) return Park(operation, work);
+  if (operation.IsRead() && AwaitsSurvey(operation, now, work)) return;
   Send(operation, now, work);
 }
 
@@ -260,7 +265,8 @@ void ClientCore::OnFailed(Operation& operation, Work& work) {
       error.code == absl::StatusCode::kDeadlineExceeded && operation.give_up_at >= operation.deadline;
   if (was_cut_short && operation.why.has_value()) return EndWith(operation, *operation.why, work);
   operation.why = error;
-  if (error.asks_another) operation.said = error;
+  if (error.asks_another || IsTooStale(error)) operation.said = error;
+  operation.was_too_stale |= IsTooStale(error);
   if (!error.is_transient || !MayBeSentAgain(operation)) return EndWith(operation, error, work);
   if (IsRedirected(operation, error, now)) {
     ++operation.redirects;
@@ -289,7 +295,7 @@ void ClientCore::NoteEndpoint(const Operation& operation, const AttemptError& er
 bool ClientCore::IsRedirected(const Operation& operation, const AttemptError& error, Time now) const {
   if (error.code != absl::StatusCode::kUnavailable || operation.redirects >= kRedirectsMax) return false;
   if (now >= operation.deadline) return false;
-  if (error.asks_another) return endpoints_.HasAnother(operation.endpoint, now);
+  if (error.asks_another || IsTooStale(error)) return endpoints_.HasAnother(operation.endpoint, now);
   return operation.asked_leader_only && !error.may_have_run && !error.detail.leader_address().empty() &&
          endpoints_.leader() != operation.endpoint;
 }
@@ -326,7 +332,7 @@ void ClientCore::OnPauseEnded(uint64_t id) {
 // ---- While no node is of use ----
 
 bool ClientCore::NeedsLeader(const Operation& operation) {
-  return operation.kind != Operation::Kind::kStaleRead && operation.kind != Operation::Kind::kOneNode;
+  return operation.kind != Operation::Kind::kLocalRead && operation.kind != Operation::Kind::kOneNode;
 }
 
 void ClientCore::Park(Operation& operation, Work& work) {
@@ -393,7 +399,7 @@ bool ClientCore::IsRepeatable(const Operation& operation) {
     case Operation::Kind::kWrite:
       return operation.session != 0;
     case Operation::Kind::kRead:
-    case Operation::Kind::kStaleRead:
+    case Operation::Kind::kLocalRead:
     case Operation::Kind::kRepeatable:
       return true;
     case Operation::Kind::kLeaderOnly:

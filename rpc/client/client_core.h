@@ -20,6 +20,7 @@
 #include "rpc/client/attempt_error.h"
 #include "rpc/client/client.h"
 #include "rpc/client/client_loop.h"
+#include "rpc/client/distances.h"
 #include "rpc/client/endpoints.h"
 #include "rpc/client/methods.h"
 #include "rpc/client/operation.h"
@@ -43,6 +44,14 @@ class ClientCore {
 
   template <typename Method>
   void Start(Operation::Kind kind, typename Method::Request request, Client::Callback<typename Method::Response> done) {
+    if constexpr (requires(typename Method::Response response) { response.header().token(); }) {
+      if (options_.consistency != nullptr) {
+        done = [this, done = std::move(done)](StatusOr<typename Method::Response> response) {
+          if (response.ok()) options_.consistency->Observe(response->header());
+          done(std::move(response));
+        };
+      }
+    }
     Submit(MakeOperation<Method>(kind, std::move(request), std::move(done)));
   }
   // For the node at this endpoint.
@@ -96,6 +105,9 @@ class ClientCore {
   void OnSessionOpened(const StatusOr<v1::OpenSessionResponse>& response);
   void OnSessionNotOpened(const Status& status, Work& work);
   void OnWaitedForSession(uint64_t id);
+  void OnProbed(size_t endpoint, Time sent_at, const StatusOr<v1::NodeStatusResponse>& status);
+  // Lets the reads that wait for probes look again.
+  void OnSurveyNews();
   void CloseSession();
   void AwaitAllEnded();
   // Must be called without the lock.
@@ -117,6 +129,13 @@ class ClientCore {
   static bool IsRepeatable(const Operation& operation);
   static bool MayBeSentAgain(const Operation& operation);
   Endpoints::Choice Choose(const Operation& operation, Time now);
+  Prefer PreferenceOf(const Operation& read) const;
+  Endpoints::Choice ChooseForRead(const Operation& read, Time now);
+  // Nothing if any endpoint will do, or none is known to be better.
+  std::optional<size_t> FindPreferred(const Operation& read, Time now);
+  // Sends the probes that are due. True if the read waits for the first of them.
+  bool AwaitsSurvey(Operation& read, Time now, Work& work);
+  void Probe(size_t endpoint, Time now, Work& work);
   void OnFailed(Operation& operation, Work& work);
   void NoteEndpoint(const Operation& operation, const AttemptError& error, Time now);
   // The time limit for an attempt.
@@ -139,6 +158,7 @@ class ClientCore {
   std::mutex mutex_;
   std::condition_variable all_ended_;
   Endpoints endpoints_;
+  Distances distances_;
   RetryBudget budget_;
   Random random_;
 
@@ -151,6 +171,8 @@ class ClientCore {
   // time to find out, because all at once would keep the nodes from electing a leader.
   std::deque<uint64_t> parked_;
   AttemptError why_parked_;
+  std::vector<uint64_t> surveyed_for_;  // ids of reads that wait for the first probes
+  Time survey_ends_at_ = kTimeNever;    // Then they wait no longer.
   bool is_scout_set_ = false;
   uint64_t next_id_ = 1;
   size_t pending_bytes_ = 0;

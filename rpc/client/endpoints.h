@@ -36,6 +36,8 @@ class Endpoints {
   std::optional<size_t> leader() const { return leader_; }
   // Whether it has answered since its connection last broke.
   bool IsProven(size_t endpoint) const { return nodes_[endpoint].is_proven; }
+  // Whether it is avoided, because it broke or could not help.
+  bool IsLeftOut(size_t endpoint, Time now) const { return now < nodes_[endpoint].left_out_until; }
   // How many endpoints have a connection, as far as is known.
   size_t CountReachable(Time now) const;
   // Whether there is another endpoint to ask.
@@ -71,7 +73,6 @@ class Endpoints {
   };
 
   void BreakUntil(size_t endpoint, Time until);
-  bool IsLeftOut(size_t endpoint, Time now) const { return now < nodes_[endpoint].left_out_until; }
   size_t NextInTurn(Time now);
 
   const std::vector<std::string> addresses_;

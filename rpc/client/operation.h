@@ -31,17 +31,17 @@ struct EndpointLines {
 
 class Operation {
  public:
-  // A kRepeatable request changes something, but can safely be sent any number of times. A kLeaderOnly request is never
-  // forwarded, and not repeated once it may have been carried out. A kOneNode request is for one node and nobody else,
-  // and is never repeated.
-  enum class Kind { kWrite, kRead, kStaleRead, kRepeatable, kLeaderOnly, kOneNode };
+  // A kLocalRead needs no leader. A kRepeatable request changes something, but can safely be sent any number of times.
+  // A kLeaderOnly request is never forwarded, and not repeated once it may have been carried out. A kOneNode request is
+  // for one node and nobody else, and is never repeated.
+  enum class Kind { kWrite, kRead, kLocalRead, kRepeatable, kLeaderOnly, kOneNode };
 
   Operation(Kind operation_kind, std::string what, size_t size)
       : kind(operation_kind), name(std::move(what)), bytes(size) {}
   virtual ~Operation() = default;
 
   bool IsWrite() const { return kind == Kind::kWrite; }
-  bool IsRead() const { return kind == Kind::kRead || kind == Kind::kStaleRead; }
+  bool IsRead() const { return kind == Kind::kRead || kind == Kind::kLocalRead; }
 
   // ---- What differs between the methods ----
 
@@ -62,7 +62,7 @@ class Operation {
 
   // ---- Guarded by ClientCore's lock ----
 
-  enum class State { kNew, kWaitingForSession, kInFlight, kPausing, kParked };
+  enum class State { kNew, kWaitingForSession, kWaitingForSurvey, kInFlight, kPausing, kParked };
 
   const Kind kind;
   const std::string name;  // "put", for errors
@@ -90,6 +90,7 @@ class Operation {
   int silences = 0;  // attempts sent and not answered in time
   int renewals = 0;  // changes of session
   bool may_have_run = false;
+  bool was_too_stale = false;  // A node could not prove its bound.
   // Why the latest attempt failed that was not cut short.
   std::optional<AttemptError> why;
   // The latest reason that a node itself gave for not helping, which says more than a failed connection.

@@ -17,6 +17,7 @@ class RangeReader::Stream {
   Stream(v1::KV::Stub& stub, v1::RangeRequest range, Duration patience) : patience_(patience) {
     // What the keys held at a revision is the same at every node that has it.
     range.set_read(v1::READ_MODE_STALE);
+    range.clear_freshness();
     reader_ = stub.AsyncStreamRange(&context_, range, &queue_, this);
     // At once, so that the node holds on to the revision while the caller is busy with the page before.
     is_open_ = Await();

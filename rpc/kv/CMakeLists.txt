@@ -1,3 +1,8 @@
+# The rules of the read modes, which the simulator shares.
+add_library(decree_freshness STATIC freshness.cc)
+add_library(decree::freshness ALIAS decree_freshness)
+target_link_libraries(decree_freshness PUBLIC decree::paxos_node decree_proto)
+
 # The key-value service.
 add_library(decree_rpc_kv STATIC
   answers.cc
@@ -16,5 +21,5 @@ add_library(decree_rpc_kv STATIC
 )
 add_library(decree::rpc_kv ALIAS decree_rpc_kv)
 target_link_libraries(decree_rpc_kv
-  PUBLIC decree::rpc_peer decree_kv decree_proto absl::flat_hash_map
+  PUBLIC decree::freshness decree::rpc_peer decree_kv decree_proto absl::flat_hash_map
   PRIVATE decree::leader_hint)

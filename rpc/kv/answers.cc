@@ -148,10 +148,11 @@ std::string GuardText(const v1::CommandResult& result) {
 
 }  // namespace
 
-void FillHeader(paxos::NodeId node, uint64_t revision, uint64_t epoch, v1::ResponseHeader& header) {
+void FillHeader(paxos::NodeId node, const ReadToken& state, uint64_t epoch, v1::ResponseHeader& header) {
   header.set_node(node.value());
-  header.set_revision(revision);
+  header.set_revision(state.revision);
   header.set_store_epoch(epoch);
+  header.set_token(state.Encode());
 }
 
 void FillResponse(const v1::CommandResult& result, v1::PutResponse& response) {

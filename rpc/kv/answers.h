@@ -10,11 +10,12 @@
 #include "kv/view.h"
 #include "paxos/base/ids.h"
 #include "rpc/failure.h"
+#include "rpc/read_token.h"
 
 namespace decree::rpc {
 
 // Fills the header of a response. `node` has carried the request out; `revision` and `epoch` are those of its state.
-void FillHeader(paxos::NodeId node, uint64_t revision, uint64_t epoch, v1::ResponseHeader& header);
+void FillHeader(paxos::NodeId node, const ReadToken& state, uint64_t epoch, v1::ResponseHeader& header);
 
 // Fill in everything but the header and records. `result` must not be a refusal.
 void FillResponse(const v1::CommandResult& result, v1::PutResponse& response);

@@ -7,6 +7,7 @@
 #include "kv/sessions/sessions.h"
 #include "paxos/core/protocol/feature_level.h"
 #include "rpc/kv/transactions.h"
+#include "rpc/read_token.h"
 
 namespace decree::rpc {
 namespace {
@@ -175,6 +176,7 @@ v1::Command MakeCommand(v1::TxnRequest& request) {
   v1::TxnRequest rest;
   rest.set_allocated_header(request.release_header());
   rest.set_read(request.read());
+  rest.set_allocated_freshness(request.release_freshness());
   request.Swap(&rest);
   return command;
 }
@@ -234,24 +236,39 @@ Status Check(const v1::Command& command) {
 
 // ---- Reads ----
 
-Status CheckReadMode(v1::ReadMode read) {
-  if (v1::ReadMode_IsValid(read)) return OkStatus();
-  return absl::InvalidArgumentError(StrCat("read mode ", static_cast<int>(read), " is not known to this version"));
+Status CheckReadMode(v1::ReadMode read, const v1::Freshness& freshness) {
+  if (!v1::ReadMode_IsValid(read)) {
+    return absl::InvalidArgumentError(StrCat("read mode ", static_cast<int>(read), " is not known to this version"));
+  }
+  if (read == v1::READ_MODE_BOUNDED && freshness.staleness_max_us() == 0) {
+    return absl::InvalidArgumentError("a bounded read needs freshness.staleness_max_us, of 1 or more");
+  }
+  if (read != v1::READ_MODE_BOUNDED && (freshness.staleness_max_us() != 0 || freshness.or_linearizable())) {
+    return absl::InvalidArgumentError("only a bounded read has staleness_max_us or or_linearizable");
+  }
+  if (freshness.at_least().empty()) {
+    if (read != v1::READ_MODE_AT_LEAST) return OkStatus();
+    return absl::InvalidArgumentError("an at-least read needs freshness.at_least, the token of an earlier answer");
+  }
+  if (read == v1::READ_MODE_STALE)
+    return absl::InvalidArgumentError("a stale read has no token; read at-least instead");
+  if (ReadToken::Decode(freshness.at_least()).has_value()) return OkStatus();
+  return absl::InvalidArgumentError("the token is malformed; pass that of an answer's header as it is");
 }
 
 Status Check(const v1::GetRequest& request) {
-  RETURN_IF_ERROR(CheckReadMode(request.read()));
+  RETURN_IF_ERROR(CheckReadMode(request.read(), request.freshness()));
   return kv::CheckKey(request.key());
 }
 
 Status Check(const v1::RangeRequest& request) {
-  RETURN_IF_ERROR(CheckReadMode(request.read()));
+  RETURN_IF_ERROR(CheckReadMode(request.read(), request.freshness()));
   RETURN_IF_ERROR(CheckOrder(request));
   return kv::CheckRangeOf(request);
 }
 
 Status Check(const v1::HistoryRequest& request) {
-  RETURN_IF_ERROR(CheckReadMode(request.read()));
+  RETURN_IF_ERROR(CheckReadMode(request.read(), request.freshness()));
   return kv::CheckKey(request.key());
 }
 

@@ -44,6 +44,7 @@ Status Check(const v1::GetRequest& request);
 Status Check(const v1::RangeRequest& request);
 Status Check(const v1::HistoryRequest& request);
 Status Check(const v1::OutcomeRequest& request);
-Status CheckReadMode(v1::ReadMode read);
+// Whether the mode is known, and `freshness` suits it.
+Status CheckReadMode(v1::ReadMode read, const v1::Freshness& freshness);
 
 }  // namespace decree::rpc

@@ -47,7 +47,7 @@ KvService::KvService(EventLoop& loop, Methods& methods, paxos::Node& node, kv::S
       leadership_(loop, node),
       room_(loop, node.hand_over_max()),
       writer_(loop, node, machine, leadership_, room_, forwarder),
-      reader_(loop, node, leadership_, room_),
+      reader_(loop, node, machine, leadership_, room_),
       lookups_(loop, kReadThreads),
       scans_(loop, machine, leadership_),
       pipelines_(
@@ -111,6 +111,7 @@ void KvService::OnPipelined(const std::shared_ptr<PipelineService::Stream>& stre
 // ---- Life ----
 
 void KvService::AfterTurn() {
+  reader_.AfterTurn();
   pipelines_.Flush();
   writer_.AfterTurn();
   if (leadership_changes_ == node_.leadership_changes()) return;
@@ -170,7 +171,8 @@ void KvService::ServeWrite(const CallPtr<Request, Response>& call, v1::Command c
 template <typename Request, typename Response>
 void KvService::AnswerWrite(const CallPtr<Request, Response>& call, const WriteEnd& end) {
   if (end.failure.has_value()) return call->Fail(*end.failure);
-  FillHeader(end.node, end.result.revision(), end.result.store_epoch(), *call->response().mutable_header());
+  FillHeader(end.node, {leadership_.ClusterTag(), end.result.revision()}, end.result.store_epoch(),
+             *call->response().mutable_header());
   FillResponse(end.result, call->response());
   FinishTelling(call, end.result);
 }
@@ -182,7 +184,7 @@ void KvService::FinishTelling(const CallPtr<Request, Response>& call, const v1::
   RARE_CASE("a write's previous record has not come here yet");
   // Whatever may be read now by a linearizable read includes the records. If nothing may, they are omitted.
   reader_.Start({.time_left = call->answer_by() - loop_.Now()},
-                [this, call, result](const std::optional<Failure>&) { TellWhenRoom(call, result); });
+                [this, call, result](const std::optional<Failure>&, const Assurance&) { TellWhenRoom(call, result); });
 }
 
 template <typename Request, typename Response>
@@ -232,10 +234,12 @@ void KvService::OnForwarded(PeerService::ForwardedCall call) {
 // ---- Reads ----
 
 template <typename Request, typename Response, typename AnswerIt>
-void KvService::WaitToRead(const ReadRequest& read, CallPtr<Request, Response> call, AnswerIt answer) {
-  reader_.Start(read, [call = std::move(call), answer = std::move(answer)](const std::optional<Failure>& failure) {
-    failure.has_value() ? call->Fail(*failure) : answer();
-  });
+void KvService::WhenFresh(const ReadRequest& read, const CallPtr<Request, Response>& call, AnswerIt answer) {
+  if (const std::optional<Assurance> assurance = reader_.MayReadNow(read)) return answer(*assurance);
+  reader_.Start(read,
+                [call, answer = std::move(answer)](const std::optional<Failure>& failure, const Assurance& assurance) {
+                  failure.has_value() ? call->Fail(*failure) : answer(assurance);
+                });
 }
 
 template <typename Request, typename Response, typename AnswerIt>
@@ -243,13 +247,20 @@ void KvService::ServeRead(const CallPtr<Request, Response>& call, const Status& 
   const Request& request = call->request();
   const std::optional<Duration> time_left = LetIn(*call, check);
   if (!time_left.has_value()) return;
-  if (reader_.MayReadNow(request.read())) return answer();
-  WaitToRead({.mode = request.read(), .may_ask = MayForward(request), .time_left = *time_left}, call,
-             std::move(answer));
+  WhenFresh(ReadRequest::Of(request.read(), request.freshness(), MayForward(request), *time_left), call,
+            std::move(answer));
+}
+
+void KvService::FillOwnHeader(v1::ResponseHeader& header) const {
+  const kv::State& state = machine_.state();
+  FillHeader(leadership_.self(), {leadership_.ClusterTag(), state.revision}, state.epoch, header);
 }
 
 void KvService::Serve(CallPtr<v1::GetRequest, v1::GetResponse> call) {
-  ServeRead(call, Check(call->request()), [this, call] { AnswerGet(call); });
+  ServeRead(call, Check(call->request()), [this, call](const Assurance& assurance) {
+    assurance.Tell(call->response());
+    AnswerGet(call);
+  });
 }
 
 void KvService::AnswerGet(const CallPtr<v1::GetRequest, v1::GetResponse>& call, bool was_brought) {
@@ -279,19 +290,19 @@ void KvService::BringForGet(const CallPtr<v1::GetRequest, v1::GetResponse>& call
 
 void KvService::FillGet(std::optional<kv::KeyRecord> record, Call<v1::GetRequest, v1::GetResponse>& call) {
   v1::GetResponse& response = call.response();
-  FillHeader(leadership_.self(), machine_.state().revision, machine_.state().epoch, *response.mutable_header());
-  response.set_read(call.request().read());
+  FillOwnHeader(*response.mutable_header());
   if (!record.has_value()) return;
   response.set_found(true);
   *response.mutable_kv() = kv::ToKeyValue(call.request().key(), *std::move(record));
 }
 
 void KvService::Serve(RangeCall call, Scans::SendPart send_part) {
-  ServeRead(call, Check(call->request()), [this, call, send_part] { scans_.Answer(call, send_part); });
+  ServeRead(call, Check(call->request()),
+            [this, call, send_part](const Assurance& assurance) { scans_.Answer(call, assurance, send_part); });
 }
 
 void KvService::Serve(HistoryCall call) {
-  ServeRead(call, Check(call->request()), [this, call] { scans_.Answer(call); });
+  ServeRead(call, Check(call->request()), [this, call](const Assurance& assurance) { scans_.Answer(call, assurance); });
 }
 
 void KvService::Serve(TxnCall call) {
@@ -302,7 +313,8 @@ void KvService::Serve(TxnCall call) {
   call->Weigh(ExtraBytesOf(command.txn()));
   if (!kv::IsReadOnly(command.txn())) return ServeWrite(call, std::move(command));
   const auto read = std::make_shared<v1::Command>(std::move(command));
-  ServeRead(call, kv::CheckCommand(*read), [this, call, read] { scans_.Answer(call, std::move(*read)); });
+  ServeRead(call, kv::CheckCommand(*read),
+            [this, call, read](const Assurance& assurance) { scans_.Answer(call, assurance, std::move(*read)); });
 }
 
 void KvService::Serve(OutcomeCall call) {
@@ -310,9 +322,8 @@ void KvService::Serve(OutcomeCall call) {
   const v1::OutcomeRequest& request = call->request();
   const std::optional<Duration> time_left = LetIn(*call, Check(request));
   if (!time_left.has_value()) return;
-  if (reader_.MayReadNow(v1::READ_MODE_LINEARIZABLE)) return AnswerOutcome(call);
-  WaitToRead({.may_ask = !request.header().no_forwarding(), .time_left = *time_left}, call,
-             [this, call] { AnswerOutcome(call); });
+  WhenFresh({.may_ask = !request.header().no_forwarding(), .time_left = *time_left}, call,
+            [this, call](const Assurance&) { AnswerOutcome(call); });
 }
 
 void KvService::AnswerOutcome(const OutcomeCall& call) {
@@ -326,8 +337,7 @@ void KvService::AnswerOutcome(const OutcomeCall& call) {
     failure.detail.set_reason(v1::ErrorDetail::REASON_SESSION_UNKNOWN);
     return call->Fail(failure);
   }
-  const kv::State& state = machine_.state();
-  FillHeader(leadership_.self(), state.revision, state.epoch, *call->response().mutable_header());
+  FillOwnHeader(*call->response().mutable_header());
   FillResponse(fate, result, call->response());
   FinishTelling(call, result);
 }

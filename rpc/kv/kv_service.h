@@ -80,9 +80,9 @@ class KvService {
 
   template <typename Request, typename Response>
   void ServeWrite(const CallPtr<Request, Response>& call, v1::Command command);
-  // Answers the call as soon as the state may be read, or fails it.
+  // Calls `answer` with an `Assurance` as soon as the state may be read, or fails the call.
   template <typename Request, typename Response, typename AnswerIt>
-  void WaitToRead(const ReadRequest& read, CallPtr<Request, Response> call, AnswerIt answer);
+  void WhenFresh(const ReadRequest& read, const CallPtr<Request, Response>& call, AnswerIt answer);
   // Lets a request in that names its read mode, and does the same. `check` is the result of validating it.
   template <typename Request, typename Response, typename AnswerIt>
   void ServeRead(const CallPtr<Request, Response>& call, const Status& check, AnswerIt answer);
@@ -101,6 +101,8 @@ class KvService {
   void TellWhenRoom(const CallPtr<Request, Response>& call, const v1::CommandResult& result);
   template <typename Request, typename Response>
   void BringRecords(const CallPtr<Request, Response>& call, const v1::CommandResult& result);
+  // For an answer from this node's state as it is now.
+  void FillOwnHeader(v1::ResponseHeader& header) const;
   // Whether this node's state has come as far as the records that `result` tells.
   bool HasRecords(const v1::CommandResult& result) const;
 

@@ -2,7 +2,9 @@
 
 #include <utility>
 
+#include "absl/time/time.h"
 #include "rpc/leader_hint.h"
+#include "rpc/read_token.h"
 
 namespace decree::rpc {
 namespace {
@@ -17,6 +19,11 @@ NodeId Leadership::LiveLeader() const {
 }
 
 bool Leadership::MayHelpSoon() const { return !replica().is_halted() && !replica().IsCutOff(loop_.Now()); }
+
+uint32_t Leadership::ClusterTag() const {
+  if (cluster_id_ == 0) cluster_id_ = replica().meeting().ClusterId();
+  return ReadToken::TagOf(cluster_id_);
+}
 
 Failure Leadership::WithLeader(Failure failure) const {
   if (failure.detail.leader() == 0) AddLeader(replica(), failure);
@@ -51,6 +58,33 @@ Failure Leadership::NotConfirmed() const {
     return AskAnother(StrCat("no quorum has confirmed in time that ", Name(), " leads", kNotServed));
   return AskAnother(StrCat(Name(), " has not learnt in time all that the leader n", leader.value(),
                            " knows, because it is behind or cannot reach it", kNotServed));
+}
+
+Failure Leadership::TooStale(std::optional<Duration> staleness, Duration bound) const {
+  const auto text = [](Duration duration) {
+    return absl::FormatDuration(absl::Microseconds(ToMicrosecondsUp(duration)));
+  };
+  const std::string proven = staleness.has_value() ? StrCat("only that its state is at most ", text(*staleness), " old")
+                                                   : "nothing about the age of its state";
+  Failure failure = NotExecuted(StatusCode::UNAVAILABLE, StrCat(Name(), " can prove ", proven, ", and the bound is ",
+                                                                text(bound), "; allow more, or ask the leader"));
+  failure.detail.set_reason(v1::ErrorDetail::REASON_TOO_STALE);
+  if (staleness.has_value()) failure.detail.set_staleness_us(ToMicrosecondsUp(*staleness));
+  return failure;
+}
+
+Failure Leadership::Behind(uint64_t newest, uint64_t needed) const {
+  Failure failure = AskAnother(StrCat(Name(), " has revision ", newest, " and has not caught up with the token's, ",
+                                      needed, LiveLeader() == paxos::kNoNode ? "; " + WhyNoLeader() : "", kNotServed));
+  failure.detail.set_newest_revision(newest);
+  return failure;
+}
+
+Failure Leadership::LeaderTooOld() const {
+  Failure failure = NotExecuted(StatusCode::FAILED_PRECONDITION,
+                                StrCat("quorum reads need a leader of version 0.5.0: upgrade all nodes", kNotServed));
+  failure.detail.set_reason(v1::ErrorDetail::REASON_NOT_UPGRADED);
+  return failure;
 }
 
 Failure Leadership::NoMember() const {

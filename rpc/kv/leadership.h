@@ -1,6 +1,8 @@
 #pragma once
 // What this node knows about the leader, and what it tells clients about it.
 
+#include <cstdint>
+#include <optional>
 #include <string>
 
 #include "paxos/node/node.h"
@@ -28,6 +30,8 @@ class Leadership {
   bool MayServe() const { return replica().may_serve(); }
   // The feature level that is known to be chosen. It holds for whatever is proposed from now on, by any node.
   uint32_t Level() const { return replica().configuration().level.number; }
+  // Names the cluster in tokens, once it has begun.
+  uint32_t ClusterTag() const;
 
   // ---- What clients are told ----
 
@@ -39,6 +43,12 @@ class Leadership {
   Failure NoLeader(const char* verdict) const;
   // The error for a read that was not confirmed in time.
   Failure NotConfirmed() const;
+  // The error for a read that asks for a bound, where the node can prove only `staleness`.
+  Failure TooStale(std::optional<Duration> staleness, Duration bound) const;
+  // The error for a read whose token's revision has not come in time.
+  Failure Behind(uint64_t newest, uint64_t needed) const;
+  // The error for a quorum read that the leader does not know.
+  Failure LeaderTooOld() const;
   // The error for a stale read at a node that is no member.
   Failure NoMember() const;
   // The error for a write that needs a higher feature level.
@@ -56,6 +66,7 @@ class Leadership {
 
   const EventLoop& loop_;
   const paxos::Node& node_;
+  mutable uint64_t cluster_id_ = 0;  // It never changes once it is known.
 };
 
 }  // namespace decree::rpc

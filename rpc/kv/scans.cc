@@ -10,6 +10,7 @@
 #include "rpc/kv/answers.h"
 #include "rpc/loop/caller_address.h"
 #include "rpc/range_pages.h"
+#include "rpc/read_options.h"
 
 namespace decree::rpc {
 namespace {
@@ -20,7 +21,6 @@ constexpr Duration kViewTimeMax = Seconds(300);
 
 template <typename Request, typename Response>
 std::optional<Failure> ReadPage(const kv::View& view, Call<Request, Response>& call) {
-  call.response().set_read(call.request().read());
   const Status status = kv::ReadPage(view, call.request(), call.response());
   if (status.ok()) return std::nullopt;
   Failure failure = NotExecuted(ToGrpc(status).error_code(), std::string(status.message()));
@@ -34,8 +34,13 @@ std::optional<Failure> ReadPage(const kv::View& view, Call<Request, Response>& c
 template <typename Request, typename Response>
 class Scans::Scan : public std::enable_shared_from_this<Scan<Request, Response>> {
  public:
-  Scan(Scans& scans, CallPtr<Request, Response> call)
-      : call_(std::move(call)), scans_(scans), view_timer_(scans.loop_.timers(), [this] { view_.reset(); }) {}
+  Scan(Scans& scans, CallPtr<Request, Response> call, const Assurance& assurance)
+      : call_(std::move(call)),
+        scans_(scans),
+        assurance_(assurance),
+        view_timer_(scans.loop_.timers(), [this] { view_.reset(); }) {
+    if (AskedRevision() != 0) assurance_.staleness.reset();
+  }
   virtual ~Scan() = default;
 
   // It holds no room while it stands in line.
@@ -80,7 +85,10 @@ class Scans::Scan : public std::enable_shared_from_this<Scan<Request, Response>>
     room.Excuse();  // The client can take nothing before it is read.
     call_->Hold(std::move(room));
     const kv::State& state = view_->state();
-    FillHeader(scans_.leadership_.self(), state.revision, state.epoch, *call_->response().mutable_header());
+    const Leadership& leadership = scans_.leadership_;
+    FillHeader(leadership.self(), {leadership.ClusterTag(), state.revision}, state.epoch,
+               *call_->response().mutable_header());
+    assurance_.Tell(call_->response());
     const auto done = [self = this->shared_from_this(), has_turn, weight] {
       self->failure_.has_value() ? self->call_->Fail(*self->failure_) : self->OnPage();
       if (has_turn) self->scans_.line_.OnEnded(weight);
@@ -96,19 +104,23 @@ class Scans::Scan : public std::enable_shared_from_this<Scan<Request, Response>>
     }
     // Meanwhile the state may have been given up, or found to be wrong.
     if (!scans_.leadership_.MayServe()) return scans_.leadership_.NoMember();
-    if constexpr (requires { call_->request().revision(); }) {
-      const uint64_t asked = call_->request().revision();
-      const uint64_t newest = scans_.machine_.state().revision;
-      if (asked > newest && call_->request().read() == v1::READ_MODE_STALE) {
-        return NotExecuted(grpc::StatusCode::UNAVAILABLE,
-                           StrCat("revision ", asked, " is not made yet here, where the newest is ", newest,
-                                  "; this node may be behind"));
-      }
+    const uint64_t newest = scans_.machine_.state().revision;
+    if (AskedRevision() > newest && IsLocal(assurance_.mode)) {
+      return NotExecuted(grpc::StatusCode::UNAVAILABLE,
+                         StrCat("revision ", AskedRevision(), " is not made yet here, where the newest is ", newest,
+                                "; this node may be behind"));
     }
     return std::nullopt;
   }
 
+  // 0 means the newest.
+  uint64_t AskedRevision() const {
+    if constexpr (requires { call_->request().revision(); }) return call_->request().revision();
+    return 0;
+  }
+
   Scans& scans_;
+  Assurance assurance_;
   std::shared_ptr<const kv::View> view_;
   Timer view_timer_;
   std::optional<Failure> failure_;  // of the last page
@@ -117,15 +129,14 @@ class Scans::Scan : public std::enable_shared_from_this<Scan<Request, Response>>
 // The call's request is that for the next page.
 class Scans::RangeScan final : public Scan<v1::RangeRequest, v1::RangeResponse> {
  public:
-  RangeScan(Scans& scans, RangeCall call, SendPart send_part)
-      : Scan(scans, std::move(call)), send_part_(std::move(send_part)) {}
+  RangeScan(Scans& scans, RangeCall call, const Assurance& assurance, SendPart send_part)
+      : Scan(scans, std::move(call), assurance), send_part_(std::move(send_part)) {}
 
  private:
   size_t Weight() const override { return may_be_short_ ? 1 : kPageWeight; }
 
   std::optional<Failure> Read(const kv::View& view) override {
     if (!may_be_short_) return ReadPage(view, *call_);
-    call_->response().set_read(call_->request().read());
     is_unread_ = !kv::ReadShortPage(view, call_->request(), call_->response());
     return std::nullopt;
   }
@@ -173,8 +184,8 @@ class Scans::HistoryScan final : public Scan<v1::HistoryRequest, v1::HistoryResp
 
 class Scans::TxnScan final : public Scan<v1::TxnRequest, v1::TxnResponse> {
  public:
-  TxnScan(Scans& scans, TxnCall call, v1::Command command)
-      : Scan(scans, std::move(call)), command_(std::move(command)) {}
+  TxnScan(Scans& scans, TxnCall call, const Assurance& assurance, v1::Command command)
+      : Scan(scans, std::move(call), assurance), command_(std::move(command)) {}
 
  private:
   std::optional<Failure> Read(const kv::View& view) override {
@@ -209,14 +220,16 @@ void Scans::RunBatch() {
       });
 }
 
-void Scans::Answer(RangeCall call, SendPart send_part) {
-  std::make_shared<RangeScan>(*this, std::move(call), std::move(send_part))->AwaitTurn();
+void Scans::Answer(RangeCall call, const Assurance& assurance, SendPart send_part) {
+  std::make_shared<RangeScan>(*this, std::move(call), assurance, std::move(send_part))->AwaitTurn();
 }
 
-void Scans::Answer(HistoryCall call) { std::make_shared<HistoryScan>(*this, std::move(call))->AwaitTurn(); }
+void Scans::Answer(HistoryCall call, const Assurance& assurance) {
+  std::make_shared<HistoryScan>(*this, std::move(call), assurance)->AwaitTurn();
+}
 
-void Scans::Answer(TxnCall call, v1::Command command) {
-  std::make_shared<TxnScan>(*this, std::move(call), std::move(command))->AwaitTurn();
+void Scans::Answer(TxnCall call, const Assurance& assurance, v1::Command command) {
+  std::make_shared<TxnScan>(*this, std::move(call), assurance, std::move(command))->AwaitTurn();
 }
 
 }  // namespace decree::rpc

@@ -17,6 +17,7 @@
 #include "kv/state_machine.h"
 #include "rpc/kv/fair_line.h"
 #include "rpc/kv/leadership.h"
+#include "rpc/kv/reader.h"
 #include "rpc/loop/background_threads.h"
 #include "rpc/loop/call.h"
 #include "rpc/loop/event_loop.h"
@@ -39,10 +40,10 @@ class Scans {
         }) {}
 
   // These answer a call for which the state may be read. A range gets one page, or all if there is `send_part`.
-  void Answer(RangeCall call, SendPart send_part);
-  void Answer(HistoryCall call);
+  void Answer(RangeCall call, const Assurance& assurance, SendPart send_part);
+  void Answer(HistoryCall call, const Assurance& assurance);
   // `command` was made of the request, and only reads.
-  void Answer(TxnCall call, v1::Command command);
+  void Answer(TxnCall call, const Assurance& assurance, v1::Command command);
 
  private:
   template <typename Request, typename Response>

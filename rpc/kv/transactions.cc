@@ -16,6 +16,11 @@ using v1::TxnOperation;
 
 Status CheckLists(const v1::TxnRequest& request);
 
+template <typename Request>
+bool HasReadOptions(const Request& request) {
+  return request.read() != v1::READ_MODE_LINEARIZABLE || request.has_freshness();
+}
+
 Status CheckRangeOptions(const v1::RangeRequest& range) {
   if (range.revision() == 0 && range.page_bytes() == 0 && range.skip() == 0 && !range.packed()) return Check(range);
   return InvalidArgumentError("a range in a transaction has no revision, page_bytes or skip, and is not packed");
@@ -27,7 +32,7 @@ Status CheckOptions(const TxnOperation& operation) {
                  operation.add(), operation.max(), operation.min(), operation.append(), operation.txn())) {
     return InvalidArgumentError("only the whole transaction has a header, and with it a guard");
   }
-  const auto has_mode = [](const auto&... reads) { return ((reads.read() != v1::READ_MODE_LINEARIZABLE) || ...); };
+  const auto has_mode = [](const auto&... reads) { return (HasReadOptions(reads) || ...); };
   if (has_mode(operation.get(), operation.range(), operation.txn()) || operation.get().no_forwarding() ||
       operation.range().no_forwarding()) {
     return InvalidArgumentError("only the whole transaction has a read mode, or no_forwarding");
@@ -100,8 +105,8 @@ v1::Command CommandOf(TxnOperation& operation) {
 Status CheckOptions(const v1::TxnRequest& request) {
   RETURN_IF_ERROR(kv::CheckShape(request));
   RETURN_IF_ERROR(kv::CheckAtMost("the transaction's size in bytes", request.ByteSizeLong(), kv::kTransactionBytesMax));
-  RETURN_IF_ERROR(CheckReadMode(request.read()));
-  if (request.read() != v1::READ_MODE_LINEARIZABLE && !kv::IsReadOnly(request)) {
+  RETURN_IF_ERROR(CheckReadMode(request.read(), request.freshness()));
+  if (HasReadOptions(request) && !kv::IsReadOnly(request)) {
     return InvalidArgumentError("a transaction that may write has no read mode; leave it out");
   }
   return CheckLists(request);

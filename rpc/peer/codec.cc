@@ -147,6 +147,7 @@ struct Encoder {
     out.set_probe(m.probe);
     out.set_chosen_index(m.chosen_index.value());
     out.set_refuses_for_ns(static_cast<uint64_t>(m.refuses_for.count()));
+    if (m.stamp.has_value()) out.set_stamp_ns(static_cast<uint64_t>(m.stamp->time_since_epoch().count()));
     if (m.disk.room == paxos::Room::kForAll) return;
     v1::FullDisk& disk = *out.mutable_full_disk();
     disk.set_takes_nothing(m.disk.room == paxos::Room::kNone);
@@ -175,11 +176,22 @@ struct Encoder {
     for (const paxos::SlotEntry& item : m.entries) Put(item, *out.add_entries());
     if (m.part.has_value()) Put(*m.part, *out.mutable_part());
   }
-  void operator()(const paxos::ReadIndexRequest& m) const { wire.mutable_read_index_request()->set_request(m.request); }
+  void operator()(const paxos::StampEcho& m) const {
+    auto& out = *wire.mutable_echo();
+    out.set_stamp_ns(static_cast<uint64_t>(m.stamp.time_since_epoch().count()));
+    out.set_index(m.index.value());
+    Put(m.ballot, *out.mutable_ballot());
+  }
+  void operator()(const paxos::ReadIndexRequest& m) const {
+    auto& out = *wire.mutable_read_index_request();
+    out.set_request(m.request);
+    out.set_by_round(m.proof == paxos::ReadProof::kRound);
+  }
   void operator()(const paxos::ReadIndexAnswer& m) const {
     auto& out = *wire.mutable_read_index_answer();
     out.set_request(m.request);
     out.set_served(m.served);
+    out.set_by_round(m.proof == paxos::ReadProof::kRound);
     out.set_index(m.index.value());
     Put(m.ballot, *out.mutable_ballot());
   }
@@ -452,12 +464,22 @@ paxos::DiskRoom TakeDisk(const v1::HeartbeatAck& wire) {
           .directory = Printable(disk.directory(), kTextBytesMax)};
 }
 
+// Any number will do: only the node that has made a stamp computes with it, and checks it first.
+Time TakeStamp(uint64_t nanoseconds) { return Time(Duration(static_cast<int64_t>(nanoseconds))); }
+
+paxos::StampEcho Take(v1::StampEcho& wire, Decoder& decoder) {
+  return {.stamp = TakeStamp(wire.stamp_ns()),
+          .index = decoder.TakeSlotOrNone(wire.index(), "index"),
+          .ballot = decoder.TakeBallot(wire.ballot(), "ballot")};
+}
+
 paxos::HeartbeatAck Take(v1::HeartbeatAck& wire, Decoder& decoder) {
   return {.ballot = decoder.TakeBallot(wire.ballot(), "ballot"),
           .probe = wire.probe(),
           .chosen_index = decoder.TakeSlotOrNone(wire.chosen_index(), "chosen_index"),
           .refuses_for = decoder.TakeLease(wire.refuses_for_ns(), "refuses_for_ns"),
-          .disk = TakeDisk(wire)};
+          .disk = TakeDisk(wire),
+          .stamp = wire.stamp_ns() == 0 ? std::nullopt : std::optional(TakeStamp(wire.stamp_ns()))};
 }
 
 paxos::Waiver Take(v1::Waiver& wire, Decoder& decoder) {
@@ -495,14 +517,21 @@ paxos::FetchAnswer Take(v1::FetchAnswer& wire, Decoder& decoder) {
   return answer;
 }
 
-paxos::ReadIndexRequest Take(v1::ReadIndexRequest& wire, Decoder&) { return {.request = wire.request()}; }
+paxos::ReadProof TakeProof(bool by_round) {
+  return by_round ? paxos::ReadProof::kRound : paxos::ReadProof::kLeaseOrRound;
+}
+
+paxos::ReadIndexRequest Take(v1::ReadIndexRequest& wire, Decoder&) {
+  return {.request = wire.request(), .proof = TakeProof(wire.by_round())};
+}
 
 paxos::ReadIndexAnswer Take(v1::ReadIndexAnswer& wire, Decoder& decoder) {
   return {.request = wire.request(),
           .served = wire.served(),
           .index = decoder.TakeSlotOrNone(wire.index(), "index"),
           .ballot = wire.served() ? decoder.TakeBallot(wire.ballot(), "ballot")
-                                  : decoder.TakeBallotOrNone(wire.ballot(), "ballot")};
+                                  : decoder.TakeBallotOrNone(wire.ballot(), "ballot"),
+          .proof = TakeProof(wire.by_round())};
 }
 
 paxos::StateReport Take(v1::StateReport& wire, Decoder& decoder) {
@@ -588,6 +617,8 @@ Message TakeMessage(v1::PeerMessage& wire, Decoder& decoder) {
       return Take(*wire.mutable_heartbeat(), decoder);
     case v1::PeerMessage::kHeartbeatAck:
       return Take(*wire.mutable_heartbeat_ack(), decoder);
+    case v1::PeerMessage::kEcho:
+      return Take(*wire.mutable_echo(), decoder);
     case v1::PeerMessage::kWaiver:
       return Take(*wire.mutable_waiver(), decoder);
     case v1::PeerMessage::kStandNow:

@@ -128,8 +128,19 @@ class HostilePeer {
     return report;
   }
 
+  HeartbeatAck AnyAck() {
+    return HeartbeatAck{.ballot = random_.Chance(0.8) ? replica().ballot() : AnyBallot(),
+                        .probe = Number(1),
+                        .chosen_index = AnySlot(),
+                        .refuses_for = AnyDuration(),
+                        .disk = {.room = random_.Chance(0.5) ? Room::kForAll : Room::kNone,
+                                 .missing_bytes = Number(1),
+                                 .directory = "data"},
+                        .stamp = Time(AnyDuration())};
+  }
+
   Message Draw() {
-    switch (random_.Below(16)) {
+    switch (random_.Below(17)) {
       case 0:
         return Poll{.poll = Number(1), .ballot = AnyBallot(), .chosen_index = AnySlot()};
       case 1:
@@ -168,13 +179,7 @@ class HostilePeer {
       case 7:
         return Heartbeat{.ballot = AnyBallot(), .probe = Number(1), .chosen_index = AnySlot()};
       case 8:
-        return HeartbeatAck{.ballot = random_.Chance(0.8) ? replica().ballot() : AnyBallot(),
-                            .probe = Number(1),
-                            .chosen_index = AnySlot(),
-                            .refuses_for = AnyDuration(),
-                            .disk = {.room = random_.Chance(0.5) ? Room::kForAll : Room::kNone,
-                                     .missing_bytes = Number(1),
-                                     .directory = "data"}};
+        return AnyAck();
       case 9:
         return Waiver{.ballot = AnyBallot()};
       case 10:
@@ -189,9 +194,13 @@ class HostilePeer {
       case 12:
         return AnyFetchAnswer();
       case 13:
-        return ReadIndexRequest{.request = Number(1)};
+        return ReadIndexRequest{.request = Number(1), .proof = static_cast<ReadProof>(random_.Below(2))};
       case 14:
         return AnyReport();
+      case 15:
+        return StampEcho{.stamp = random_.Chance(0.5) ? cluster_.now() : Time(AnyDuration()),
+                         .index = AnySlot(),
+                         .ballot = AnyBallot()};
       default:
         return ReadIndexAnswer{
             .request = Number(1), .served = random_.Chance(0.7), .index = AnySlot(), .ballot = AnyBallot()};

@@ -14,6 +14,7 @@ add_executable(cluster_test
   overload_test.cc
   pipeline_test.cc
   range_test.cc
+  read_modes_test.cc
   roll_test.cc
   scrub_test.cc
   session_test.cc

@@ -9,6 +9,7 @@ add_library(decree_sim STATIC
   operator.cc
   oracle.cc
   sim_client.cc
+  sim_client_reads.cc
   sim_client_sessions.cc
   sim_machine.cc
   sim_node.cc
@@ -16,7 +17,7 @@ add_library(decree_sim STATIC
   swarm.cc
 )
 target_link_libraries(decree_sim
-  PUBLIC decree_test_support decree::paxos_node decree::kv
+  PUBLIC decree_test_support decree::freshness decree::kv
   PRIVATE nlohmann_json::nlohmann_json)
 
 add_executable(decree-sim decree_sim_main.cc)
@@ -42,6 +43,10 @@ add_test(NAME sim/clocks_beyond_the_margin_are_seen
   COMMAND decree-sim --seed 1 --runs 6000 --clocks-beyond-margin --basic-workload --jobs 1)
 set_tests_properties(sim/clocks_beyond_the_margin_are_seen PROPERTIES
   LABELS sim TIMEOUT 600 PASS_REGULAR_EXPRESSION "history: missed what had been answered before")
+# Quorum reads do not mind, in the same runs: the test above ends at seed 259.
+add_test(NAME sim/quorum_reads_need_no_clock
+  COMMAND decree-sim --seed 1 --runs 300 --clocks-beyond-margin --basic-workload --quorum-reads --jobs 1)
+set_tests_properties(sim/quorum_reads_need_no_clock PROPERTIES LABELS sim TIMEOUT 600)
 add_test(NAME sim/unknown_fault_is_refused COMMAND decree-sim --faults power-loss,fire)
 set_tests_properties(sim/unknown_fault_is_refused PROPERTIES
   LABELS sim PASS_REGULAR_EXPRESSION "there is no fault .fire.")

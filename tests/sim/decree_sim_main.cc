@@ -95,6 +95,7 @@ void AddOptions(CLI::App& app, Arguments& arguments, CampaignOptions& options) {
   app.add_flag("--clocks-beyond-margin", options.run.clocks_beyond_margin,
                "Let clocks drift far beyond the margin: a violation may be found");
   app.add_flag("--basic-workload", options.run.basic_workload, "Clients only put, get, delete and swap");
+  app.add_flag("--quorum-reads", options.run.quorum_reads, "All linearizable reads are quorum reads");
 }
 
 // False, and told, if something is wrong.

@@ -88,7 +88,7 @@ std::vector<std::string> Missing(const Totals& totals, uint64_t seeds, uint32_t 
     for (const char* kind :
          {"message lost", "message repeated", "message delayed", "message cut off", "request lost", "answer lost",
           "crash in the middle of a turn", "torn write cut off", "leader elected", "failing disk", "write answered",
-          "read answered", "stale read answered", "outcome unknown", "session opened", "session expired",
+          "read answered: linearizable", "read answered: stale", "outcome unknown", "session opened", "session expired",
           "request settled", "old copy answered"}) {
       wanted.push_back(kind);
     }

@@ -42,6 +42,7 @@ void SimClient::NextOperation() {
   Draw(operation, command);
   const CallPtr call = NewCall(std::move(operation), random_.Between(Milliseconds(500), Seconds(8)));
   call->command = std::move(command);
+  if (IsRead(call->command)) DrawDemand(*call);
   call->done = [this](bool) {
     world_.queue.After(random_.Between(Duration(0), world_.swarm.think_max), [this] { NextOperation(); });
   };
@@ -110,7 +111,7 @@ void SimClient::Draw(Operation& operation, v1::Command& command) {
     operation.value = NewValue();
     DrawSwap(operation.key, operation, command);
   } else {
-    operation.kind = dice < 90 ? OperationKind::kGet : OperationKind::kStaleGet;
+    operation.kind = dice < (world_.is_basic ? 90 : 84) ? OperationKind::kGet : OperationKind::kStaleGet;
   }
 }
 
@@ -170,6 +171,7 @@ void SimClient::ReadAtLast(const std::string& key, std::function<void()> done) {
   operation.key = key;
   const CallPtr call = NewCall(std::move(operation), Seconds(5));
   call->is_at_last = true;
+  DrawDemand(*call);
   call->done = [this, key, done = std::move(done)](bool answered) { answered ? done() : ReadAtLast(key, done); };
   Start(call);
 }
@@ -267,6 +269,7 @@ void SimClient::Finish(const CallPtr& call, bool answered) {
   CHECK(!call->finished);
   call->finished = true;
   --active_;
+  world_.newest_told = std::max(world_.newest_told, EntryOf(*call).revision);
   if (call->command.session() == session_.id) session_.numbers.End(call->command.number());
   if (call->done) call->done(answered);
 }
@@ -290,29 +293,6 @@ void SimClient::SendWrite(const CallPtr& call, SimNode& node) {
       Return(node, [this, call, attempt, answer] { OnResult(call, attempt, answer); });
     });
     NoteLeader(process);
-  });
-}
-
-void SimClient::SendRead(const CallPtr& call, SimNode& node) {
-  const uint32_t attempt = call->attempt;
-  const std::string key = EntryOf(*call).key;
-  const auto answer = [this, call, key, &node] {
-    const KeyReading reading = node.ReadKey(key);
-    // Any other read of the same state is as fresh as the get, which the history judges.
-    if (DrawsModelled()) {
-      world_.trace.Count("range read");
-      check::ExpectRandomRead(random_, world_.oracle.model(), *node.view());
-    }
-    const uint64_t process = node.life();
-    Return(node, [this, call, reading, process] { OnReading(call, reading, process); });
-  };
-  const bool is_stale = EntryOf(*call).kind == OperationKind::kStaleGet;
-  node.Do([this, call, attempt, answer, is_stale, &node](paxos::Node& process) {
-    if (is_stale && process.replica().may_serve()) return answer();
-    process.Read([this, call, attempt, answer, &node](paxos::ReadEnd end) {
-      if (end.granted) return answer();
-      Return(node, [this, call, attempt] { Retry(call, attempt); });
-    });
   });
 }
 
@@ -419,20 +399,6 @@ void SimClient::OnModelledEnd(const CallPtr& call, const v1::CommandResult& resu
   if (result.has_txn() && result.changed()) world_.trace.Count("transaction wrote");
   world_.trace.Count(result.refusal() == v1::CommandResult::REFUSAL_NONE ? "modelled write answered"
                                                                          : "modelled write refused");
-  Finish(call, true);
-}
-
-void SimClient::OnReading(const CallPtr& call, const KeyReading& reading, uint64_t process) {
-  if (call->finished) return;
-  Operation& operation = EntryOf(*call);
-  operation.ending = Ending::kAnswered;
-  operation.returned = Now();
-  operation.revision = reading.revision;
-  operation.tells_cell = true;
-  operation.cell = reading.cell;
-  operation.served_by = process;
-  if (reading.cell.has_value()) seen_[operation.key] = *reading.cell;
-  world_.trace.Count(operation.kind == OperationKind::kGet ? "read answered" : "stale read answered");
   Finish(call, true);
 }
 

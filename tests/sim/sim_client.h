@@ -17,6 +17,7 @@
 #include "decree/v1/log.pb.h"
 #include "paxos/base/random.h"
 #include "rpc/client/session_numbers.h"
+#include "rpc/kv/freshness.h"
 #include "tests/sim/sim_node.h"
 #include "tests/support/history.h"
 
@@ -63,6 +64,7 @@ class SimClient {
   struct Call {
     size_t entry = 0;  // in the history
     v1::Command command;
+    rpc::ReadDemand demand;  // of a read
     Instant give_up;
     uint32_t attempt = 0;          // the newest
     bool may_be_proposed = false;  // some attempt was lost sight of
@@ -108,15 +110,22 @@ class SimClient {
   void ExpectReplay(const v1::CommandResult& replayed, const std::optional<std::string>& first);
   void Run(const ErrandPtr& errand);
 
-  void SendWrite(const CallPtr& call, SimNode& node);
+  // ---- Reads ----
+
+  void DrawDemand(Call& call);
   void SendRead(const CallPtr& call, SimNode& node);
+  void AnswerRead(const CallPtr& call, SimNode& node, std::optional<Duration> staleness);
+  void OnReading(const CallPtr& call, const KeyReading& reading, std::optional<Duration> staleness, uint64_t process);
+
+  // ---- Writes ----
+
+  void SendWrite(const CallPtr& call, SimNode& node);
   void TraceEnd(const Call& call, uint32_t attempt, paxos::ProposalEnd::Kind kind);
   void OnNoResult(const CallPtr& call, uint32_t attempt, paxos::ProposalEnd::Kind kind);
   void OnResult(const CallPtr& call, uint32_t attempt, const WriteAnswer& answer);
   // The state machine has judged the write, in this attempt or before.
   void OnEnd(const CallPtr& call, const v1::CommandResult& result, const WriteAnswer& answer);
   void OnModelledEnd(const CallPtr& call, const v1::CommandResult& result);
-  void OnReading(const CallPtr& call, const KeyReading& reading, uint64_t process);
   // Carries an answer from a node to this client; it may be lost.
   void Return(SimNode& node, std::function<void()> deliver);
 

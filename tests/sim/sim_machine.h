@@ -64,6 +64,8 @@ class SimMachine final : public paxos::StateMachine {
   Status GiveUp(uint64_t bytes) override;
   bool has_state() const override { return machine_->has_state(); }
 
+  uint64_t revision() const { return machine_->state().revision; }
+
   // Throws SimulatedCrash if the process has ended within LevelDB, which is told from then on that all goes well.
   void EndIfCrashed() const;
 

@@ -412,6 +412,8 @@ void SimNode::NoteRole() {
 
 void SimNode::Send(paxos::Envelope envelope) {
   world_.oracle.OnSend(process_->node->replica(), envelope);
+  // Nobody needs it then, and without it the seeds that once found something run as they did.
+  if (world_.is_basic && std::holds_alternative<paxos::StampEcho>(envelope.message)) return;
   world_.network->Send(envelope, clock_.spent());
 }
 

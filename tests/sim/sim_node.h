@@ -40,6 +40,11 @@ struct World {
   bool is_upgraded = false;
   // How many of the clients' operations are of the kinds that the model alone judges.
   double modelled_share = 0;
+  // See RunOptions.
+  bool is_basic = false;
+  bool has_only_quorum_reads = false;
+  // The highest revision that a client has been told.
+  uint64_t newest_told = 0;
   // Called when a node has begun to lead.
   std::function<void(const SimNode& leader)> on_new_leader = [](const SimNode&) {};
 
@@ -101,6 +106,7 @@ class SimNode final : private paxos::Transport {
   // The answer of the state machine, now, as a client gets it. Only while the process is up.
   WriteAnswer ReadAnswer(const std::string& bytes) const { return process_->machine->ReadAnswer(bytes); }
   std::shared_ptr<const kv::View> view() const { return process_->machine->view(); }
+  uint64_t revision() const { return process_->machine->revision(); }
   uint64_t digest() const { return process_->machine->digest(); }
 
   // ---- Faults ----

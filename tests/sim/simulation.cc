@@ -32,6 +32,8 @@ class Simulation {
         world_(options.trace, !options.clocks_beyond_margin) {
     world_.swarm = Swarm::Draw(options.seed, random_, options.nodes, options.faults, options.clocks_beyond_margin);
     if (!options.basic_workload) world_.modelled_share = 0.2 * static_cast<double>(Random(options.seed).Below(4));
+    world_.is_basic = options.basic_workload;
+    world_.has_only_quorum_reads = options.quorum_reads;
     world_.network =
         std::make_unique<Network>(world_.queue, world_.trace, random_.Fork(), [this](const paxos::Envelope& envelope) {
           // One that was added may not have been started yet.

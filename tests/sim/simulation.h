@@ -20,7 +20,8 @@ struct RunOptions {
   std::optional<FaultSet> faults;  // exactly these; each seed draws its own if it is not set
   bool trace = false;
   bool clocks_beyond_margin = false;  // leases then prove nothing; only the history is judged
-  bool basic_workload = false;        // only puts, gets, deletes and swaps
+  bool basic_workload = false;        // only puts, linearizable and stale gets, deletes and swaps
+  bool quorum_reads = false;          // in place of all that may rely on a lease
 };
 
 struct RunResult {

@@ -153,6 +153,9 @@ void DrawCatchUp(Random random, bool draws_faults, Swarm& swarm) {
   options.fetch_window_bytes_max = std::max<size_t>(options.fetch_window_bytes_max, 50'000);
 }
 
+// Later kinds of message are slow only where all are, so that seeds keep drawing what they did.
+constexpr uint64_t kKindsDrawn = 19;
+
 // Which kinds of message take their time. A Promise that comes when its candidate is past hope, say, while
 // others have gone on.
 void DrawSlowKinds(Random random, bool draws_faults, Swarm& swarm) {
@@ -161,7 +164,7 @@ void DrawSlowKinds(Random random, bool draws_faults, Swarm& swarm) {
   swarm.network.slow_pairs = Pick<double>(random, std::array<double, 3>{0.2, 0.5, 1});
   if (random.Chance(0.3)) swarm.network.slow_kinds = ~0U;
   for (uint64_t kinds = 1 + random.Below(3); kinds > 0; --kinds) {
-    swarm.network.slow_kinds |= 1U << random.Below(std::variant_size_v<paxos::Message>);
+    swarm.network.slow_kinds |= 1U << random.Below(kKindsDrawn);
   }
   swarm.network.slow_max = Pick<Duration>(random, std::array<Duration, 3>{Milliseconds(200), Seconds(1), Seconds(4)});
 }

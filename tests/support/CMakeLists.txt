@@ -9,6 +9,7 @@ target_link_libraries(decree_core_test_support PUBLIC decree::paxos_core)
 # What several kinds of test share.
 add_library(decree_test_support STATIC
   contained_file_system.cc
+  freshness_check.cc
   history.cc
   kv_model.cc kv_model_transactions.cc
   linearizability.cc

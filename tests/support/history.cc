@@ -47,6 +47,7 @@ void DescribeExpectation(std::ostream& out, const Expectation& expected) {
 void DescribeAnswer(std::ostream& out, const Operation& operation) {
   out << " revision=" << operation.revision;
   if (operation.IsWrite()) out << (operation.changed ? " changed" : " unchanged");
+  if (operation.staleness.has_value()) out << " staleness=" << *operation.staleness / 1000 << "us";
   if (operation.version != 0) out << " version=" << operation.version;
   if (!operation.tells_cell) return;
   if (!operation.cell.has_value()) {
@@ -72,6 +73,8 @@ std::ostream& operator<<(std::ostream& out, const Operation& operation) {
   if (operation.kind == OperationKind::kCompareAndSwap) {
     DescribeExpectation(out, operation.expected);
   }
+  if (operation.at_least != 0) out << " at-least=" << operation.at_least;
+  if (operation.staleness_max.has_value()) out << " bounded=" << *operation.staleness_max / 1000 << "us";
   out << " ->";
   if (operation.ending == Ending::kUnknown) return out << " unknown";
   if (operation.ending == Ending::kNotExecuted) return out << " not executed";

@@ -15,7 +15,7 @@
 namespace decree::check {
 
 // kModelled is any write to keys that no other kind touches. The model judges its result (kv_model.h), and the history
-// its place in time.
+// its place in time. kGet is linearizable, by whatever means; kStaleGet is any other.
 enum class OperationKind { kPut, kDelete, kCompareAndSwap, kGet, kStaleGet, kModelled };
 
 enum class Ending {
@@ -48,9 +48,11 @@ struct Operation {
   OperationKind kind = OperationKind::kGet;
   uint64_t client = 0;
   std::string key;
-  std::string value;     // put and swap: what to write
-  Expectation expected;  // of a compare-and-swap
+  std::string value;      // put and swap: what to write
+  Expectation expected;   // of a compare-and-swap
+  uint64_t at_least = 0;  // the revision of a read's token
   // Times of one clock that all clients share.
+  std::optional<int64_t> staleness_max;  // of a bounded read
   int64_t invoked = 0;
   int64_t returned = kNeverReturned;
   Ending ending = Ending::kUnknown;
@@ -60,8 +62,9 @@ struct Operation {
   bool changed = false;   // a write took effect
   uint64_t version = 0;   // of the key after a put or swap
   bool tells_cell = false;
-  std::optional<Cell> cell;  // if told: what a get read, or what the key held before a write
-  uint64_t served_by = 0;    // names the process (node and life) that answered a read; 0: not known
+  std::optional<Cell> cell;          // if told: what a get read, or what the key held before a write
+  uint64_t served_by = 0;            // names the process (node and life) that answered a read; 0: not known
+  std::optional<int64_t> staleness;  // that the node has claimed for a read
 
   bool IsWrite() const { return kind != OperationKind::kGet && kind != OperationKind::kStaleGet; }
   bool IsAnswered() const { return ending == Ending::kAnswered; }

@@ -385,6 +385,7 @@ Verdict CheckLinearizable(const History& history, uint64_t steps_max) {
 
 Verdict CheckHistory(const History& history) {
   Verdict verdict = CheckRevisions(history);
+  if (verdict.ok) verdict = CheckFreshness(history);
   return verdict.ok ? CheckLinearizable(history) : verdict;
 }
 

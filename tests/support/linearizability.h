@@ -34,7 +34,11 @@ Verdict CheckLinearizable(const History& history, uint64_t steps_max = kSearchSt
 // never go back.
 Verdict CheckRevisions(const History& history);
 
-// Both.
+// Whether each read is as new as its token, within its bound, and no staler than its node has claimed: it shows every
+// revision that any client had been told so long before it began.
+Verdict CheckFreshness(const History& history);
+
+// All three.
 Verdict CheckHistory(const History& history);
 
 }  // namespace decree::check

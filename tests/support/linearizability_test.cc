@@ -111,6 +111,22 @@ struct Example {
 void PrintTo(const Example& example, std::ostream* out) { *out << example.name; }
 std::string NameOf(const testing::TestParamInfo<Example>& info) { return info.param.name; }
 
+TEST(FreshnessTest, AReadIsHeldToItsTokenItsBoundAndItsClaim) {
+  const auto problem = [](const std::function<void(Operation&)>& change) {
+    Operation read = Op::StaleGet("k", 30, 31, 1).At(1);
+    change(read);
+    const Verdict verdict = CheckHistory({Op::Put("k", "a", 1, 10).At(2, 1), read});
+    return verdict.problem.substr(0, verdict.problem.find(':'));
+  };
+  EXPECT_EQ(problem([](Operation& read) { read.at_least = 1; }), "");
+  EXPECT_EQ(problem([](Operation& read) { read.at_least = 2; }), "older than its token");
+  EXPECT_EQ(problem([](Operation& read) { read.staleness_max = read.staleness = 20; }), "");
+  EXPECT_EQ(problem([](Operation& read) { read.staleness = 19; }), "staler than it was said to be");
+  EXPECT_EQ(problem([](Operation& read) { read.staleness_max = 50; }), "served beyond its bound");
+  EXPECT_EQ(problem([](Operation& read) { read.staleness_max = *(read.staleness = 50) - 1; }),
+            "served beyond its bound");
+}
+
 // ---- Good ----
 
 class GoodHistory : public testing::TestWithParam<Example> {};

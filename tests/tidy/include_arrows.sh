@@ -78,7 +78,7 @@ check bench 'bench/|rpc/|kv/|paxos/|decree/v1/|etcd/|absl/|grpc' ""
 check rpc 'rpc/|kv/|paxos/|decree/v1/|absl/|grpc' "$leveldb"
 
 # What stands at the top of rpc/ for all rooms.
-shared='rpc/(channel_arguments|failure|history_limits|host_port|leader_hint|page_keys|pipelined_methods|printable|range_pages|recent_problems|version)\.h|decree/v1/|absl/|grpc|paxos/base/'
+shared='rpc/(channel_arguments|failure|history_limits|host_port|leader_hint|page_keys|pipelined_methods|printable|range_pages|read_options|read_token|recent_problems|version)\.h|decree/v1/|absl/|grpc|paxos/base/'
 check rpc/loop "rpc/loop/|$shared" "$leveldb"
 check rpc/port "rpc/(port|loop)/|$shared" "$leveldb"
 check rpc/peer "rpc/(loop|peer)/|paxos/|$shared" "$leveldb"

@@ -230,13 +230,17 @@ bool Acceptor::OnHeartbeat(const Envelope& envelope, const Heartbeat& heartbeat,
   if (granted_.Grant(heartbeat.ballot, lease, now)) {
     VLOG(1) << "n" << envelope.to << " grants a lease: ballot=" << heartbeat.ballot << " ms=" << ToMilliseconds(lease);
   }
+  // Reads can make probes follow each other closely, and each stamp costs a message.
+  const bool is_stamped = now >= stamps_from_;
+  if (is_stamped) stamps_from_ = now + options_.heartbeat / 4;
   // A restart concludes from the promise that there may be a grant, so no grant is told before it.
   outbox.SendAfter(promise_ticket_, envelope.from, envelope.from_life,
                    HeartbeatAck{.ballot = heartbeat.ballot,
                                 .probe = heartbeat.probe,
                                 .chosen_index = chosen_index,
                                 .refuses_for = granted_.RefusesFor(now),
-                                .disk = disk_});
+                                .disk = disk_,
+                                .stamp = is_stamped ? std::optional(now) : std::nullopt});
   return true;
 }
 

@@ -122,6 +122,7 @@ class Acceptor {
   Slot trim_point_;   // of the log
   size_t bytes_ = 0;  // of the entries in `votes_`
   GrantedLease granted_;
+  Time stamps_from_ = Time::min();  // No answer before gets a stamp.
   DiskRoom disk_;
   std::optional<ValueConflict> conflict_;
 };

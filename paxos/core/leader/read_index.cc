@@ -1,5 +1,6 @@
 #include "paxos/core/leader/read_index.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <glog/logging.h>
@@ -34,10 +35,10 @@ std::optional<ReadIndexRequest> AskedReads::BeginRound(Time now) {
   asked_at_ = now;
   round_ = std::move(next_);
   next_.clear();
-  return ReadIndexRequest{.request = ++request_};
+  return ReadIndexRequest{.request = ++request_, .proof = std::ranges::max(round_, {}, &Asked::proof).proof};
 }
 
-std::vector<ReadId> AskedReads::EndRound(const ReadIndexAnswer& answer) {
+std::vector<AskedReads::Asked> AskedReads::EndRound(const ReadIndexAnswer& answer) {
   if (!asked_at_.has_value() || answer.request != request_) {
     RARE_CASE("a read index arrived for an earlier round");
     return {};
@@ -46,8 +47,8 @@ std::vector<ReadId> AskedReads::EndRound(const ReadIndexAnswer& answer) {
   return std::exchange(round_, {});
 }
 
-std::vector<ReadId> AskedReads::TakeAll() {
-  std::vector<ReadId> reads = std::exchange(round_, {});
+std::vector<AskedReads::Asked> AskedReads::TakeAll() {
+  std::vector<Asked> reads = std::exchange(round_, {});
   reads.insert(reads.end(), next_.begin(), next_.end());
   next_.clear();
   asked_at_.reset();

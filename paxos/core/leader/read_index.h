@@ -26,7 +26,14 @@ struct RemoteRead {
   uint64_t request = 0;
 };
 
-using Reader = std::variant<ReadId, RemoteRead>;
+// The stamp of a member's HeartbeatAck, to be echoed.
+struct RemoteStamp {
+  NodeId from;
+  Life life;
+  Time stamp;
+};
+
+using Reader = std::variant<ReadId, RemoteRead, RemoteStamp>;
 
 // At the leader.
 class UnconfirmedReads {
@@ -59,14 +66,20 @@ class UnconfirmedReads {
 // At a follower.
 class AskedReads {
  public:
-  void Add(ReadId id) { next_.push_back(id); }
+  struct Asked {
+    ReadId id;
+    ReadProof proof = ReadProof::kLeaseOrRound;
+  };
 
-  // Begins a round for all that wait, if none is under way; the request to send to the leader.
+  void Add(Asked read) { next_.push_back(read); }
+
+  // Begins a round for all that wait, if none is under way; the request to send to the leader, which asks for the
+  // strongest proof that any of them needs.
   std::optional<ReadIndexRequest> BeginRound(Time now);
   // Ends the round that this answers; the reads that took part. Empty if it answers another.
-  std::vector<ReadId> EndRound(const ReadIndexAnswer& answer);
+  std::vector<Asked> EndRound(const ReadIndexAnswer& answer);
   // Gives up all reads that wait, asked or not.
-  std::vector<ReadId> TakeAll();
+  std::vector<Asked> TakeAll();
 
   // When the round under way began; none if there is none.
   std::optional<Time> asked_at() const { return asked_at_; }
@@ -75,8 +88,8 @@ class AskedReads {
  private:
   uint64_t request_ = 0;  // of the round under way, or of the last
   std::optional<Time> asked_at_;
-  std::vector<ReadId> round_;
-  std::vector<ReadId> next_;
+  std::vector<Asked> round_;
+  std::vector<Asked> next_;
 };
 
 }  // namespace decree::paxos

@@ -9,6 +9,8 @@
 namespace decree::paxos {
 namespace {
 
+constexpr size_t kUnechoedMax = 1024;
+
 bool IsOwn(const Reader& reader) { return std::holds_alternative<ReadId>(reader); }
 
 }  // namespace
@@ -28,25 +30,29 @@ void Reads::Refuse(const Reader& reader, RefusedRead::Reason reason, Outbox& out
               ReadIndexAnswer{.request = remote.request, .served = false, .index = {}, .ballot = {}});
 }
 
-void Reads::Serve(const Reader& reader, Slot index, Ballot ballot, Outbox& outbox, Output& out) {
+void Reads::Serve(const Reader& reader, Slot index, Ballot ballot, ReadProof given, Outbox& outbox, Output& out) {
   if (const ReadId* const id = std::get_if<ReadId>(&reader)) {
     out.reads.push_back({.id = *id, .slot = index});
     return;
   }
+  if (const RemoteStamp* const stamp = std::get_if<RemoteStamp>(&reader)) {
+    return outbox.Send(stamp->from, stamp->life, StampEcho{.stamp = stamp->stamp, .index = index, .ballot = ballot});
+  }
   const RemoteRead& remote = std::get<RemoteRead>(reader);
-  outbox.Send(remote.from, remote.life,
-              ReadIndexAnswer{.request = remote.request, .served = true, .index = index, .ballot = ballot});
+  outbox.Send(
+      remote.from, remote.life,
+      ReadIndexAnswer{.request = remote.request, .served = true, .index = index, .ballot = ballot, .proof = given});
 }
 
 // ---- At a leader ----
 
-void Reads::AddAtLeader(const Reader& reader, const LeaderView& leader, Outbox& outbox, Output& out) {
+void Reads::AddAtLeader(const Reader& reader, ReadProof proof, const LeaderView& leader, Outbox& outbox, Output& out) {
   if (!leader.is_current) {
     RARE_CASE("a read waited for a new leader's recovery");
-    early_.push_back(reader);
-  } else if (leader.holds_lease || IsPlanted(PlantedBug::kReadWithoutLease)) {
+    early_.emplace_back(reader, proof);
+  } else if ((leader.holds_lease && proof == ReadProof::kLeaseOrRound) || IsPlanted(PlantedBug::kReadWithoutLease)) {
     if (IsOwn(reader)) ++counts_.under_lease;
-    Serve(reader, leader.chosen_index, leader.ballot, outbox, out);
+    Serve(reader, leader.chosen_index, leader.ballot, proof, outbox, out);
   } else {
     RARE_CASE("a read took a quorum round");
     // A probe that is already on its way may have been answered before this read began.
@@ -54,18 +60,29 @@ void Reads::AddAtLeader(const Reader& reader, const LeaderView& leader, Outbox& 
   }
 }
 
+void Reads::AddStamp(const RemoteStamp& stamp, const LeaderView& leader, Outbox& outbox, Output& out) {
+  if (!leader.is_current) return;
+  if (leader.holds_lease)
+    return Serve(stamp, leader.chosen_index, leader.ballot, ReadProof::kLeaseOrRound, outbox, out);
+  if (unechoed_.size() < kUnechoedMax) unechoed_.Add(stamp, leader.chosen_index, leader.last_probe + 1);
+}
+
 void Reads::AdvanceAtLeader(const LeaderView& leader, uint64_t confirmed_probe, Outbox& outbox, Output& out) {
   if (leader.is_current) {
-    for (const Reader& reader : std::exchange(early_, {})) AddAtLeader(reader, leader, outbox, out);
+    for (const auto& [reader, proof] : std::exchange(early_, {})) AddAtLeader(reader, proof, leader, outbox, out);
   }
-  for (const UnconfirmedReads::Confirmed& read : unconfirmed_.Take(confirmed_probe)) {
-    if (IsOwn(read.reader)) ++counts_.by_round;
-    Serve(read.reader, read.index, leader.ballot, outbox, out);
+  for (UnconfirmedReads* const waiting : {&unconfirmed_, &unechoed_}) {
+    for (const UnconfirmedReads::Confirmed& read : waiting->Take(confirmed_probe)) {
+      if (IsOwn(read.reader)) ++counts_.by_round;
+      Serve(read.reader, read.index, leader.ballot, ReadProof::kRound, outbox, out);
+    }
   }
 }
 
 void Reads::RefuseAtLeader(Outbox& outbox, Output& out) {
-  std::vector<Reader> readers = std::exchange(early_, {});
+  unechoed_ = {};
+  std::vector<Reader> readers;
+  for (const auto& [reader, proof] : std::exchange(early_, {})) readers.push_back(reader);
   for (const Reader& reader : unconfirmed_.TakeAll()) readers.push_back(reader);
   for (const Reader& reader : readers) Refuse(reader, RefusedRead::Reason::kLeaderChanged, outbox, out);
 }
@@ -73,20 +90,25 @@ void Reads::RefuseAtLeader(Outbox& outbox, Output& out) {
 // ---- At a follower ----
 
 bool Reads::OnAnswer(const ReadIndexAnswer& answer, Output& out) {
-  const std::vector<ReadId> reads = asked_.EndRound(answer);
-  for (const ReadId id : reads) {
-    if (answer.served) {
+  const std::optional<Time> asked_at = asked_.asked_at();
+  const std::vector<AskedReads::Asked> reads = asked_.EndRound(answer);
+  for (const auto& [id, proof] : reads) {
+    if (!answer.served) {
+      out.refused_reads.push_back({.id = id, .reason = RefusedRead::Reason::kLeaderChanged});
+    } else if (answer.proof < proof) {
+      out.refused_reads.push_back({.id = id, .reason = RefusedRead::Reason::kLeaderTooOld});
+    } else {
       ++counts_.at_leaders_index;
       out.reads.push_back({.id = id, .slot = answer.index});
-    } else {
-      out.refused_reads.push_back({.id = id, .reason = RefusedRead::Reason::kLeaderChanged});
     }
   }
+  // The answer proves as much as an echo.
+  if (answer.served && !reads.empty()) stamps_.Add(*asked_at, answer.index);
   return !reads.empty();
 }
 
 void Reads::RefuseAsked(RefusedRead::Reason reason, Output& out) {
-  for (const ReadId id : asked_.TakeAll()) out.refused_reads.push_back({.id = id, .reason = reason});
+  for (const auto& [id, proof] : asked_.TakeAll()) out.refused_reads.push_back({.id = id, .reason = reason});
 }
 
 Time Reads::AskedUntil() const { return asked_.asked_at().has_value() ? *asked_.asked_at() + patience_ : kTimeNever; }

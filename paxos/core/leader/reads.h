@@ -1,16 +1,19 @@
 #pragma once
 // The linearizable reads of one node: those that wait at a leader for its recovery or for a round of
-// messages, and those that wait at a follower for the leader's index.
+// messages, and those that wait at a follower for the leader's index. For reads that wait for nothing, it knows how
+// old the node's state is at most.
 //
 // Passive, single-threaded: `Replica` drives it.
 
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "paxos/base/time.h"
 #include "paxos/core/leader/read_index.h"
+#include "paxos/core/leader/stamps.h"
 #include "paxos/core/protocol/message.h"
 #include "paxos/core/protocol/options.h"
 #include "paxos/core/protocol/outbox.h"
@@ -47,8 +50,10 @@ class Reads {
   // ---- At a leader ----
 
   // Serves the read at once if that needs no message.
-  void AddAtLeader(const Reader& reader, const LeaderView& leader, Outbox& outbox, Output& out);
-  bool AnyAtLeader() const { return !early_.empty() || unconfirmed_.size() > 0; }
+  void AddAtLeader(const Reader& reader, ReadProof proof, const LeaderView& leader, Outbox& outbox, Output& out);
+  // Echoes the stamp like a read, but no probe is sent for its sake, and it may be dropped.
+  void AddStamp(const RemoteStamp& stamp, const LeaderView& leader, Outbox& outbox, Output& out);
+  bool AnyAtLeader() const { return !early_.empty() || unconfirmed_.size() > 0 || unechoed_.size() > 0; }
   // Serves what may be served by now: a lease quorum has acknowledged `confirmed_probe`.
   void AdvanceAtLeader(const LeaderView& leader, uint64_t confirmed_probe, Outbox& outbox, Output& out);
   // Reads wait for a probe above the last one that was sent. One round serves all that came since.
@@ -58,7 +63,7 @@ class Reads {
 
   // ---- At a follower ----
 
-  void Ask(ReadId id) { asked_.Add(id); }
+  void Ask(ReadId id, ReadProof proof) { asked_.Add({.id = id, .proof = proof}); }
   // Begins a round for all that wait, if none is under way; the request to send to the leader.
   std::optional<ReadIndexRequest> BeginRound(Time now) { return asked_.BeginRound(now); }
   // Ends the round that this answers; false if it answers an earlier one.
@@ -67,17 +72,23 @@ class Reads {
   // When the round under way has taken too long; kTimeNever if there is none.
   Time AskedUntil() const;
 
+  // ---- At any node ----
+
+  EchoedStamps& stamps() { return stamps_; }
+  const EchoedStamps& stamps() const { return stamps_; }
   const ReadCounts& counts() const { return counts_; }
 
  private:
-  void Serve(const Reader& reader, Slot index, Ballot ballot, Outbox& outbox, Output& out);
+  void Serve(const Reader& reader, Slot index, Ballot ballot, ReadProof given, Outbox& outbox, Output& out);
   size_t waiting() const { return early_.size() + unconfirmed_.size() + asked_.size(); }
 
   const size_t waiting_max_;
   const Duration patience_;
-  std::vector<Reader> early_;  // that came before the leader was current
+  std::vector<std::pair<Reader, ReadProof>> early_;  // that came before the leader was current
   UnconfirmedReads unconfirmed_;
+  UnconfirmedReads unechoed_;  // stamps
   AskedReads asked_;
+  EchoedStamps stamps_;
   ReadCounts counts_;
 };
 

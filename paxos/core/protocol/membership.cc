@@ -101,6 +101,10 @@ Duration Configuration::HeldLease() const {
   return lease - Duration(lease.count() / kPpm * drift_ppm + lease.count() % kPpm * drift_ppm / kPpm);
 }
 
+Duration Configuration::WithDrift(Duration elapsed) const {
+  return elapsed + Duration((elapsed.count() + kPpm - 1) / kPpm * drift_ppm);
+}
+
 std::string Configuration::Encode() const {
   std::string out;
   const bool is_levelled = level != FeatureLevel() || restored != Origin();

@@ -80,6 +80,8 @@ struct Configuration {
   uint32_t LeaseQuorum() const { return VoterCount() - q1 + 1; }
   // How long a leader may rely on grants of length `lease`, from its own send time.
   Duration HeldLease() const;
+  // How much time may really have passed while a clock has advanced by this.
+  Duration WithDrift(Duration elapsed) const;
 
   // The payload of a kConfiguration entry.
   std::string Encode() const;

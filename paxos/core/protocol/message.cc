@@ -12,10 +12,10 @@ constexpr size_t kSlotOverheadBytes = 24;
 
 // In the order of the variant.
 constexpr std::array kNames = {
-    "Introduction",  "Poll",        "PollAnswer",       "Prepare",         "Promise",     "Accept",
-    "Accepted",      "Nack",        "Heartbeat",        "HeartbeatAck",    "Waiver",      "StandNow",
-    "Fetch",         "FetchAnswer", "ReadIndexRequest", "ReadIndexAnswer", "StateReport", "SnapshotRequest",
-    "SnapshotAnswer"};
+    "Introduction",   "Poll",        "PollAnswer",       "Prepare",         "Promise",     "Accept",
+    "Accepted",       "Nack",        "Heartbeat",        "HeartbeatAck",    "Waiver",      "StandNow",
+    "Fetch",          "FetchAnswer", "ReadIndexRequest", "ReadIndexAnswer", "StateReport", "SnapshotRequest",
+    "SnapshotAnswer", "StampEcho"};
 static_assert(kNames.size() == std::variant_size_v<Message>);
 
 template <typename Items>
@@ -80,6 +80,7 @@ struct Printer {
     out << " ballot=" << m.ballot << " probe=" << m.probe << " chosen=" << m.chosen_index;
     if (m.disk.room != Room::kForAll) out << " disk_lacks=" << m.disk.missing_bytes;
   }
+  void operator()(const StampEcho& m) const { out << " ballot=" << m.ballot << " index=" << m.index; }
   void operator()(const Waiver& m) const { out << " ballot=" << m.ballot; }
   void operator()(const StandNow& m) const { out << " ballot=" << m.ballot; }
   void operator()(const Fetch& m) const {
@@ -94,7 +95,9 @@ struct Printer {
     }
     if (m.part.has_value()) out << " part=" << *m.part;
   }
-  void operator()(const ReadIndexRequest& m) const { out << " request=" << m.request; }
+  void operator()(const ReadIndexRequest& m) const {
+    out << " request=" << m.request << (m.proof == ReadProof::kRound ? " by_round" : "");
+  }
   void operator()(const ReadIndexAnswer& m) const {
     out << (m.served ? " served" : " refused") << " request=" << m.request << " index=" << m.index;
   }

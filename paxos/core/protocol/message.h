@@ -148,6 +148,14 @@ struct HeartbeatAck {
   // How long the acceptor, lately started, will yet promise nothing to anybody.
   Duration refuses_for = Duration::zero();
   DiskRoom disk = {};  // of the acceptor
+  // By the acceptor's clock; it asks for a StampEcho.
+  std::optional<Time> stamp = {};
+};
+// "After I got this stamp, I still led, and this was my chosen index." See stamps.h.
+struct StampEcho {
+  Time stamp;
+  Slot index;
+  Ballot ballot;  // of the leader; `index` is a chosen index as in Heartbeat
 };
 // The leader of `ballot` gives up the leases that were granted to it; it will hold none under this
 // ballot again.
@@ -206,14 +214,23 @@ struct SnapshotAnswer {
 
 // ---- Reads at a follower ----
 
+// How a leader must prove that it still leads.
+enum class ReadProof {
+  kLeaseOrRound,
+  kRound,  // of messages, which rests on no clock
+};
+
 struct ReadIndexRequest {
   uint64_t request = 0;
+  ReadProof proof = ReadProof::kLeaseOrRound;
 };
 struct ReadIndexAnswer {
   uint64_t request = 0;
   bool served = false;  // false: not the leader
   Slot index;
   Ballot ballot;  // of the leader; `index` is a chosen index as in Heartbeat
+  // What was given. Leaders before version 0.5.0 do not heed what is asked for.
+  ReadProof proof = ReadProof::kLeaseOrRound;
 };
 
 // ---- State machines (rule 10) ----
@@ -236,7 +253,7 @@ struct StateReport {
 
 using Message = std::variant<Introduction, Poll, PollAnswer, Prepare, Promise, Accept, Accepted, Nack, Heartbeat,
                              HeartbeatAck, Waiver, StandNow, Fetch, FetchAnswer, ReadIndexRequest, ReadIndexAnswer,
-                             StateReport, SnapshotRequest, SnapshotAnswer>;
+                             StateReport, SnapshotRequest, SnapshotAnswer, StampEcho>;
 
 struct Envelope {
   NodeId from;

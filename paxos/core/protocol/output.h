@@ -40,7 +40,7 @@ struct ReadGrant {
 };
 
 struct RefusedRead {
-  enum class Reason { kNoLeader, kLeaderChanged, kTimedOut, kOverloaded };
+  enum class Reason { kNoLeader, kLeaderChanged, kTimedOut, kOverloaded, kLeaderTooOld };
   ReadId id;
   Reason reason = Reason::kNoLeader;
 };

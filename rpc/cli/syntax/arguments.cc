@@ -2,6 +2,7 @@
 
 #include "rpc/cli/line_format.h"
 #include "rpc/options/checks.h"
+#include "rpc/options/read_option.h"
 
 namespace decree::rpc::cli {
 
@@ -14,16 +15,7 @@ CLI::App* AddCommand(CLI::App& app, const char* name, const char* what, const st
   return command;
 }
 
-void AddRead(CLI::App& command, v1::ReadMode& read) {
-  const auto set = [&read](const std::string& mode) {
-    read = mode == "stale" ? v1::READ_MODE_STALE : v1::READ_MODE_LINEARIZABLE;
-  };
-  command
-      .add_option_function<std::string>("--read", set,
-                                        "linearizable: the latest write is seen; stale: any node answers at once")
-      ->default_str("linearizable")
-      ->check(OneOf({"linearizable", "stale"}));
-}
+void AddRead(CLI::App& command, ReadOptions& read) { AddReadOptions(command, read, TokenFrom::kOption); }
 
 void AddRevision(CLI::App& command, uint64_t& revision) {
   command.add_option("--revision", revision, "The keys as they were at this revision; default: as they are now")

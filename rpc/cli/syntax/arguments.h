@@ -18,12 +18,13 @@ namespace decree::rpc::cli {
 struct Arguments {
   std::vector<std::string> endpoints{"127.0.0.1:7001", "127.0.0.1:7002", "127.0.0.1:7003"};
   Duration timeout = Seconds(5);
+  std::string prefer;
   Output output;
 
   std::string key;
   std::vector<std::string> keys;
   std::string value;
-  v1::ReadMode read = v1::READ_MODE_LINEARIZABLE;
+  ReadOptions read;
   std::string file;
   bool verifies = false;
   uint64_t from_line = 1;
@@ -53,7 +54,7 @@ void AddClusterCommands(CLI::App& app, Arguments& arguments);
 // ---- What commands share ----
 
 CLI::App* AddCommand(CLI::App& app, const char* name, const char* what, const std::vector<std::string>& examples);
-void AddRead(CLI::App& command, v1::ReadMode& read);
+void AddRead(CLI::App& command, ReadOptions& read);
 void AddRevision(CLI::App& command, uint64_t& revision);
 CLI::Option* AddKey(CLI::App& command, std::string& key, const std::string& what);
 CLI::Option* AddKeys(CLI::App& command, std::vector<std::string>& keys);

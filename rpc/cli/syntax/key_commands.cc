@@ -233,7 +233,7 @@ void AddTxn(CLI::App& app, Arguments& arguments) {
   AddField(*txn, "--bytes-max", *options, &v1::TxnRequest::set_bytes_max, "Refuses it if it reads or deletes more")
       ->check(Between(1, kv::kBudgetBytes));
   txn->callback([&arguments, options] {
-    options->set_read(arguments.read);
+    arguments.read.ApplyTo(*options);
     arguments.run = [&arguments, options](Client& client) {
       return Transact(client, arguments.output, arguments.file.empty() ? "-" : arguments.file,
                       Completed(arguments, *options));
@@ -246,7 +246,9 @@ void AddTxn(CLI::App& app, Arguments& arguments) {
 void AddGet(CLI::App& app, Arguments& arguments) {
   CLI::App* const get =
       AddCommand(app, "get", "Prints the value of a key, byte by byte; of several, lines KEY<TAB>VALUE",
-                 {"decree get colour", "decree get colour shape --read stale", "decree get colour --json"});
+                 {"decree get colour", "decree get colour shape --read stale", "decree get colour --json",
+                  "decree get colour --read bounded=200ms --prefer nearest",
+                  "decree get colour --read at-least=$(decree put colour red --json | jq -r .token)"});
   CLI::Option* const keys = AddKeys(*get, arguments.keys)->required();
   AddRead(*get, arguments.read);
   get->callback([&arguments, keys] {
@@ -274,7 +276,7 @@ v1::RangeRequest& MakeRange(CLI::App& command, Arguments& arguments) {
   AddRead(command, arguments.read);
   command.callback([&arguments, range] {
     range->set_revision(arguments.number);
-    range->set_read(arguments.read);
+    arguments.read.ApplyTo(*range);
     arguments.run = [&arguments, range](Client& client) { return List(client, arguments.output, *range); };
   });
   return *range;
@@ -323,7 +325,7 @@ void AddHistory(CLI::App& app, Arguments& arguments) {
       ->check(AtLeast(1));
   AddRead(*history, arguments.read);
   history->callback([&arguments, request] {
-    request->set_read(arguments.read);
+    arguments.read.ApplyTo(*request);
     arguments.run = [&arguments, request](Client& client) { return History(client, arguments.output, *request); };
   });
 }

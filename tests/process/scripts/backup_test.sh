@@ -36,6 +36,7 @@ for ((round = 0; round < 3; round++)); do
 done
 expect 0 decree backup --verify "$work/backup" && says "sound: a backup of cluster 'local'"
 expect 0 decree export "$work/keys"
+token=$(decree get colour --json | sed 's/.*"token":"\([^"]*\)".*/\1/')
 head -c 1000000 "$work/backup" >"$work/cut"
 expect 1 decree backup --verify "$work/cut" && says "$work/cut: the backup is damaged behind byte .* cut short"
 
@@ -43,6 +44,7 @@ expect 1 decree backup --verify "$work/cut" && says "$work/cut: the backup is da
 expect 0 new up --base-port "$((port + 10))" --backup "$work/backup"
 export DECREE_ENDPOINTS=$(endpoints "$((port + 10))")
 expect 0 decree get colour && says blue
+expect 1 decree get colour --read "at-least=$token" && says "older than a restore"
 expect 3 decree get gone
 expect 0 decree list colour --revision "$revision" && says red
 expect 0 decree export "$work/again"

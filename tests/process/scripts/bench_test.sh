@@ -27,6 +27,10 @@ for load in put get stale-get swap add range txn; do
   expect 0 bench_here --load "$load" --in-flight 8 --unary
   says "operations/s" && never_says "errors:"
 done
+expect 2 bench_here --read-at elsewhere && says "one of --endpoints"
+for mode in quorum at-least bounded=1m; do
+  expect 0 bench_here --mix put=1,get=3,range=1 --read "$mode" --read-at any
+done
 expect 0 bench_here --mix put=1,get=3 --read stale --preload
 says "stale-get"
 

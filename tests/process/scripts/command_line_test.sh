@@ -21,6 +21,21 @@ expect 0 decree put colour blue && says "revision 2, version 1"
 expect 0 decree get colour && [ "$(cat "$work/out")" = blue ]
 # Followers learn of it within a heartbeat.
 until decree get colour --read stale >/dev/null 2>&1; do sleep 0.05; done
+expect 0 decree get colour --json
+token=$(sed 's/.*"token":"\([^"]*\)".*/\1/' "$work/out")
+for mode in quorum "at-least=$token" bounded=1m; do
+  for prefer in nearest leader spread; do
+    expect 0 decree get colour --read "$mode" --prefer "$prefer" --json && says '"staleness_us":'
+  done
+  expect 0 decree list --read "$mode"
+  expect 0 decree txn --read "$mode" <<<'get colour'
+done
+expect 0 decree get colour --or-linearizable --read bounded=1us && says blue
+expect 1 decree get colour --read "at-least=fffff$token" && says "the cluster's newest is 2"
+expect 2 decree get colour --read at-least=null && says '"null" is no token'
+expect 2 decree get colour --read bounded=0 && says "must be above 0"
+expect 2 decree get colour --read bounded && says "bounded=DURATION"
+expect 2 decree get colour --or-linearizable && says "needs --read bounded"
 expect 3 decree get nothing && says "no such key"
 expect 3 decree get '[colour]' && says "no such key"
 expect 0 decree cas colour green --expect blue && says "version 2"

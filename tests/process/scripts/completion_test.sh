@@ -31,7 +31,7 @@ offers "cas" --endpoints 10.0.0.1 : 7001 ca
 offers --from-line import --f
 offers "keys.txt kept.toml" import ke
 offers "keys.txt" export keys
-offers "linearizable stale" get colour --read ""
+offers "linearizable quorum stale bounded= at-least=" get colour --read ""
 offers stale export keys.txt --read s
 offers kept.toml --config kep
 offers transfer leader ""

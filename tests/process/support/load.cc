@@ -4,7 +4,7 @@
 #include <optional>
 #include <utility>
 
-#include "paxos/base/random.h"
+#include "rpc/read_token.h"
 
 namespace decree::process {
 namespace {
@@ -22,8 +22,9 @@ check::Cell MakeCell(const v1::KeyValue& kv) {
 }
 
 template <typename Response>
-bool TakeEnding(const StatusOr<Response>& response, Operation& operation) {
+bool TakeEnding(const StatusOr<Response>& response, Operation& operation, rpc::Consistency& seen) {
   if (response.ok()) {
+    seen.Observe(response->header());
     operation.ending = Ending::kAnswered;
     operation.revision = response->header().revision();
     return true;
@@ -34,7 +35,7 @@ bool TakeEnding(const StatusOr<Response>& response, Operation& operation) {
 
 }  // namespace
 
-Load::Load(const ProcessCluster& cluster, uint32_t clients) {
+Load::Load(const ProcessCluster& cluster, uint32_t clients, Reads reads) : reads_(reads) {
   for (uint32_t id = 1; id <= clients; ++id) {
     threads_.emplace_back([this, &cluster, id] { RunClient(cluster, id); });
   }
@@ -50,7 +51,9 @@ void Load::Stop() {
 int64_t Load::Now() const { return std::chrono::steady_clock::now().time_since_epoch().count(); }
 
 void Load::RunClient(const ProcessCluster& cluster, uint32_t id) {
-  const auto client = cluster.NewClient(Seconds(3));
+  rpc::ClientOptions options = cluster.NewClient(Seconds(3))->options();
+  if (reads_ == Reads::kInAllModes) options.prefer = static_cast<rpc::Prefer>(id % 3);
+  const auto client = *rpc::Client::Create(std::move(options));
   Random random(id);
   std::optional<check::Cell> seen;  // of some key, to compare with
   for (uint64_t number = 1; !stops_; ++number) {
@@ -72,25 +75,42 @@ void Load::RunClient(const ProcessCluster& cluster, uint32_t id) {
     } else {
       operation.kind = OperationKind::kGet;
     }
+    const rpc::ReadOptions read = DrawRead(random, operation);
     operation.invoked = Now();
-    Carry(*client, operation);
+    Carry(*client, read, operation);
     if (operation.tells_cell && operation.cell.has_value()) seen = operation.cell;
     Note(std::move(operation));
   }
 }
 
-void Load::Carry(rpc::Client& client, Operation& operation) {
+rpc::ReadOptions Load::DrawRead(Random& random, Operation& operation) const {
+  const std::string token = seen_.token();
+  if (operation.IsWrite() || reads_ == Reads::kLinearizable || token.empty()) return {};
+  rpc::ReadOptions read(static_cast<v1::ReadMode>(random.Below(v1::ReadMode_ARRAYSIZE)));
+  if (rpc::IsLocal(read.mode)) operation.kind = OperationKind::kStaleGet;
+  if (read.mode == v1::READ_MODE_AT_LEAST) {
+    read.at_least = token;
+    operation.at_least = rpc::ReadToken::Decode(token)->revision;
+  } else if (read.mode == v1::READ_MODE_BOUNDED) {
+    read.staleness_max = Milliseconds(1 + static_cast<int64_t>(random.Below(300)));
+    read.or_linearizable = random.Chance(0.3);
+    operation.staleness_max = read.staleness_max.count();
+  }
+  return read;
+}
+
+void Load::Carry(rpc::Client& client, const rpc::ReadOptions& read, Operation& operation) {
   switch (operation.kind) {
     case OperationKind::kPut: {
       const auto put = client.Put(operation.key, operation.value);
-      if (!TakeEnding(put, operation)) break;
+      if (!TakeEnding(put, operation, seen_)) break;
       operation.changed = true;
       operation.version = put->version();
       break;
     }
     case OperationKind::kDelete: {
       const auto del = client.Delete(operation.key);
-      if (TakeEnding(del, operation)) operation.changed = del->deleted();
+      if (TakeEnding(del, operation, seen_)) operation.changed = del->deleted();
       break;
     }
     case OperationKind::kCompareAndSwap: {
@@ -103,7 +123,7 @@ void Load::Carry(rpc::Client& client, Operation& operation) {
         request.set_expected_absent(true);
       }
       const auto swap = client.CompareAndSwap(std::move(request));
-      if (!TakeEnding(swap, operation)) break;
+      if (!TakeEnding(swap, operation, seen_)) break;
       operation.changed = swap->swapped();
       operation.version = swap->swapped() ? swap->version() : 0;
       operation.tells_cell = true;
@@ -111,11 +131,12 @@ void Load::Carry(rpc::Client& client, Operation& operation) {
       break;
     }
     default: {
-      const auto get = client.Get(operation.key);
-      if (!TakeEnding(get, operation)) break;
+      const auto get = client.Get(operation.key, read);
+      if (!TakeEnding(get, operation, seen_)) break;
       operation.tells_cell = true;
       if (get->found()) operation.cell = MakeCell(get->kv());
       operation.served_by = get->header().node();
+      if (get->header().has_staleness_us()) operation.staleness = 1000 * get->header().staleness_us();
     }
   }
   operation.returned = operation.IsAnswered() ? Now() : check::kNeverReturned;

@@ -8,6 +8,7 @@
 #include <thread>
 #include <vector>
 
+#include "paxos/base/random.h"
 #include "tests/process/support/process_cluster.h"
 #include "tests/support/history.h"
 
@@ -15,8 +16,10 @@ namespace decree::process {
 
 class Load {
  public:
+  enum class Reads { kLinearizable, kInAllModes };
+
   // Begins with so many clients, each with one request under way at a time.
-  Load(const ProcessCluster& cluster, uint32_t clients);
+  Load(const ProcessCluster& cluster, uint32_t clients, Reads reads = Reads::kLinearizable);
   ~Load() { Stop(); }
 
   // Ends the clients; nothing is under way when it returns.
@@ -28,10 +31,13 @@ class Load {
 
  private:
   void RunClient(const ProcessCluster& cluster, uint32_t id);
-  void Carry(rpc::Client& client, check::Operation& operation);
+  void Carry(rpc::Client& client, const rpc::ReadOptions& read, check::Operation& operation);
+  rpc::ReadOptions DrawRead(Random& random, check::Operation& operation) const;
   void Note(check::Operation operation);
   int64_t Now() const;
 
+  const Reads reads_;
+  rpc::Consistency seen_;  // by all clients
   std::atomic<bool> stops_{false};
   std::atomic<uint64_t> answered_{0};
   std::mutex mutex_;

@@ -14,6 +14,7 @@ decree_test(NAME rpc_test LABEL unit
     client/attempt_error_test.cc
     client/client_parts_test.cc
     client/client_test.cc
+    client/consistency_test.cc
     client/pipeline_test.cc
     directory/directory_backup_test.cc
     directory/disk_gauge_test.cc

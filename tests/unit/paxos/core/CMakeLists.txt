@@ -15,6 +15,7 @@ decree_test(NAME paxos_core_test LABEL unit
     leader/read_index_test.cc
     leader/reads_test.cc
     leader/round_trips_test.cc
+    leader/stamps_test.cc
     learner/catch_up_test.cc
     learner/fetch_window_test.cc
     learner/learner_test.cc

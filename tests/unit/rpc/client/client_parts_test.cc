@@ -5,6 +5,7 @@
 
 #include "rpc/client/backoff.h"
 #include "rpc/client/client.h"
+#include "rpc/client/distances.h"
 #include "rpc/client/endpoints.h"
 #include "rpc/client/retry_budget.h"
 #include "rpc/client/session_numbers.h"
@@ -15,6 +16,34 @@ namespace {
 using testing::HasSubstr;
 
 constexpr Time kNow{Seconds(100)};
+
+TEST(DistancesTest, TheNearestChangesOnlyForOneThatIsClearlyNearer) {
+  Distances distances(3);
+  const auto any = [](size_t) { return true; };
+  EXPECT_EQ(distances.Nearest(any), std::nullopt);
+  distances.OnProbed(1, Milliseconds(10));
+  EXPECT_EQ(distances.Nearest(any), 1u);
+  distances.OnProbed(0, Milliseconds(9));
+  distances.OnProbed(1, Milliseconds(500));
+  EXPECT_EQ(distances.Nearest(any), 1u);
+  distances.OnProbed(2, Milliseconds(2));
+  EXPECT_EQ(distances.Nearest(any), 2u);
+  EXPECT_EQ(distances.Nearest([](size_t endpoint) { return endpoint == 1; }), 1u);
+  for (int i = 0; i < 4; ++i) distances.OnProbed(1, Milliseconds(500));
+  distances.OnProbed(2, std::nullopt);
+  EXPECT_EQ(distances.Nearest(any), 0u);
+}
+
+TEST(DistancesTest, ProbesAreRareAndOneAtATime) {
+  Distances distances(2);
+  EXPECT_THAT(distances.TakeDue(kNow), testing::ElementsAre(0, 1));
+  int probes = 0;
+  for (Time now = kNow; now < kNow + Seconds(60); now += Milliseconds(10)) {
+    distances.OnProbed(1, Milliseconds(1));
+    for (const size_t endpoint : distances.TakeDue(now)) probes += endpoint == 1 ? 1 : 1000;
+  }
+  EXPECT_THAT(probes, testing::AllOf(testing::Gt(12), testing::Lt(20)));
+}
 
 class EndpointsTest : public testing::Test {
  protected:

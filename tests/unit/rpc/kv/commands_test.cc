@@ -7,6 +7,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "tests/support/from_text.h"
+
 namespace decree::rpc {
 namespace {
 
@@ -104,6 +106,18 @@ TEST(CommandsTest, WhatAnotherNodeForwardsIsCheckedLikewise) {
   EXPECT_THAT(std::string(Check(command).message()), HasSubstr("the limit is 1048576"));
   command.mutable_settle();
   EXPECT_THAT(std::string(Check(command).message()), HasSubstr("session and number"));
+}
+
+TEST(CommandsTest, WhatAReadSaysOfFreshnessMustSuitItsMode) {
+  const auto problem = [](const std::string& text) {
+    return std::string(Check(FromText<v1::GetRequest>("key: 'k' " + text)).message());
+  };
+  EXPECT_EQ(problem("read: READ_MODE_BOUNDED freshness {staleness_max_us: 1 at_least: '5-abcdef'}"), "");
+  EXPECT_THAT(problem("read: READ_MODE_BOUNDED"), HasSubstr("needs freshness.staleness_max_us"));
+  EXPECT_THAT(problem("read: READ_MODE_AT_LEAST"), HasSubstr("needs freshness.at_least"));
+  EXPECT_THAT(problem("read: READ_MODE_STALE freshness {staleness_max_us: 1}"), HasSubstr("only a bounded read"));
+  EXPECT_THAT(problem("read: READ_MODE_STALE freshness {at_least: '5-abcdef'}"), HasSubstr("has no token"));
+  EXPECT_THAT(problem("freshness {at_least: '5'}"), HasSubstr("malformed"));
 }
 
 TEST(CommandsTest, ReadsNameAModeThatIsKnown) {

@@ -10,6 +10,8 @@
 #include <gtest/gtest.h>
 
 #include "paxos/base/rare_case.h"
+#include "rpc/read_options.h"
+#include "rpc/read_token.h"
 #include "tests/unit/rpc/served_node.h"
 
 namespace decree::rpc {
@@ -429,6 +431,28 @@ TEST_F(LeaderlessKvServiceTest, AFollowerNamesTheLeaderToThoseWhoWantNoForwardin
   get.set_key("k");
   get.set_no_forwarding(true);
   EXPECT_EQ(Ask<v1::GetResponse>("Get", get).detail.leader(), 2u);
+}
+
+TEST_F(LeaderlessKvServiceTest, AReadWaitsForItsTokensRevisionAndNotForTheLeadersAnswer) {
+  node_.Follow(5);
+  ReadToken token = ReadToken::Decode(Get("k", v1::READ_MODE_STALE).response.header().token()).value();
+  ++token.revision;
+  v1::GetRequest get;
+  get.set_key("k");
+  ReadOptions::AtLeast(token.Encode()).ApplyTo(get);
+  Caller::Call& call = Send("Get", get);
+  node_.TurnUntil([&] { return node_.admission().requests() == 1; });
+
+  v1::Command put;
+  put.mutable_put()->set_key("k");
+  const paxos::Ballot ballot = paxos::B(5, 2);
+  const paxos::SlotEntry entry{.slot = paxos::kFirstSlot, .entry = paxos::Value(put.SerializeAsString(), ballot)};
+  node_.node().OnMessage(
+      paxos::From(2, 1, paxos::Accept{.ballot = ballot, .chosen_index = entry.slot, .entries = {entry}}));
+  const auto answer = client_.AnswerTo<v1::GetResponse>(call);
+  EXPECT_TRUE(answer.response.found()) << answer.status.error_message();
+  EXPECT_EQ(answer.response.read(), v1::READ_MODE_AT_LEAST);
+  EXPECT_FALSE(answer.response.header().has_staleness_us()) << "nothing was echoed";
 }
 
 // It asks the leader how far it must have come, and answers when it has.

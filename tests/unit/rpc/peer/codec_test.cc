@@ -114,7 +114,9 @@ std::vector<Message> MessagesOfReadsAndCatchUp() {
           .trim_point = Slot(2),
           .entries = {},
           .part = {{.slot = Slot(4), .piece = kPut, .first_byte = 5, .payload_bytes = kPut->payload.size() + 5}}},
+      paxos::StampEcho{.stamp = Time(Seconds(5)), .index = Slot(11), .ballot = B(5, 2)},
       paxos::ReadIndexRequest{.request = 4},
+      paxos::ReadIndexRequest{.request = 4, .proof = paxos::ReadProof::kRound},
       paxos::ReadIndexAnswer{.request = 4, .served = true, .index = Slot(11), .ballot = B(5, 2)},
   };
 }

@@ -24,13 +24,13 @@ TEST(UnconfirmedReadsTest, AProbeConfirmsOnlyReadsThatCameBeforeIt) {
 
 TEST(AskedReadsTest, ReadsThatComeDuringARoundWaitForTheNext) {
   AskedReads reads;
-  reads.Add(ReadId(1));
+  reads.Add({ReadId(1)});
   const auto first = reads.BeginRound(kStart);
   ASSERT_TRUE(first.has_value());
-  reads.Add(ReadId(2));
+  reads.Add({ReadId(2)});
   EXPECT_FALSE(reads.BeginRound(kStart).has_value());
   EXPECT_THAT(reads.EndRound({.request = first->request, .served = true, .index = {}, .ballot = {}}),
-              ElementsAre(ReadId(1)));
+              ElementsAre(testing::Field(&AskedReads::Asked::id, ReadId(1))));
   const auto second = reads.BeginRound(kStart);
   ASSERT_TRUE(second.has_value());
   EXPECT_THAT(reads.EndRound({.request = first->request, .served = true, .index = {}, .ballot = {}}), IsEmpty())

@@ -13,7 +13,9 @@ using testing::SizeIs;
 
 class ReadsTest : public testing::Test {
  protected:
-  void Add(const Reader& reader) { reads_.AddAtLeader(reader, leader_, outbox_, out_); }
+  void Add(const Reader& reader, ReadProof proof = ReadProof::kLeaseOrRound) {
+    reads_.AddAtLeader(reader, proof, leader_, outbox_, out_);
+  }
   void Advance(uint64_t confirmed_probe) { reads_.AdvanceAtLeader(leader_, confirmed_probe, outbox_, out_); }
 
   std::vector<ReadIndexAnswer> Answers() {
@@ -93,8 +95,8 @@ TEST_F(ReadsTest, WhoLeadsNoMoreRefusesAllThatWaits) {
 
 TEST_F(ReadsTest, AFollowersReadsShareARound) {
   EXPECT_EQ(reads_.AskedUntil(), kTimeNever);
-  reads_.Ask(ReadId(1));
-  reads_.Ask(ReadId(2));
+  reads_.Ask(ReadId(1), ReadProof::kLeaseOrRound);
+  reads_.Ask(ReadId(2), ReadProof::kLeaseOrRound);
   const auto request = reads_.BeginRound(kStart);
   ASSERT_TRUE(request.has_value());
   EXPECT_EQ(reads_.AskedUntil(), kStart + Options().election_timeout_min);
@@ -107,12 +109,59 @@ TEST_F(ReadsTest, AFollowersReadsShareARound) {
 }
 
 TEST_F(ReadsTest, ARefusedRoundRefusesItsReads) {
-  reads_.Ask(ReadId(1));
+  reads_.Ask(ReadId(1), ReadProof::kLeaseOrRound);
   const auto request = reads_.BeginRound(kStart);
   EXPECT_TRUE(reads_.OnAnswer({.request = request->request, .served = false, .index = {}, .ballot = {}}, out_));
   EXPECT_THAT(out_.reads, IsEmpty());
   EXPECT_THAT(out_.refused_reads, SizeIs(1));
   EXPECT_EQ(reads_.AskedUntil(), kTimeNever);
+}
+
+TEST_F(ReadsTest, WhoAsksForARoundGetsOneInSpiteOfTheLease) {
+  leader_.holds_lease = true;
+  leader_.is_current = false;
+  Add(ReadId(1), ReadProof::kRound);
+  leader_.is_current = true;
+  Add(remote_, ReadProof::kRound);
+  Advance(5);
+  EXPECT_THAT(out_.reads, IsEmpty());
+  EXPECT_THAT(Answers(), IsEmpty());
+  Advance(6);
+  EXPECT_THAT(out_.reads, SizeIs(1));
+  EXPECT_EQ(Answers().at(0).proof, ReadProof::kRound);
+}
+
+TEST_F(ReadsTest, AnOldLeadersAnswerIsNotTakenForARound) {
+  reads_.Ask(ReadId(1), ReadProof::kLeaseOrRound);
+  reads_.Ask(ReadId(2), ReadProof::kRound);
+  const auto request = reads_.BeginRound(kStart);
+  EXPECT_EQ(request->proof, ReadProof::kRound);
+  reads_.OnAnswer({.request = request->request, .served = true, .index = Slot(4), .ballot = B(3, 1)}, out_);
+  EXPECT_EQ(out_.reads.at(0).id, ReadId(1));
+  EXPECT_EQ(out_.refused_reads.at(0).reason, RefusedRead::Reason::kLeaderTooOld);
+  EXPECT_EQ(reads_.stamps().NewestFor(Slot(4)), kStart);
+}
+
+TEST_F(ReadsTest, WithoutALeaseAStampWaitsForALaterProbeButAsksForNone) {
+  const RemoteStamp stamp{.from = NodeId(2), .life = Life(2), .stamp = kStart};
+  const auto echoes = [&] {
+    outbox_.Drain(kStart, out_);
+    return Sent<StampEcho>(out_);
+  };
+  reads_.AddStamp(stamp, leader_, outbox_, out_);
+  EXPECT_FALSE(reads_.NeedProbe(5));
+  Advance(5);
+  EXPECT_THAT(echoes(), IsEmpty());
+  Advance(6);
+  EXPECT_EQ(echoes().at(0).index, Slot(8));
+
+  reads_.AddStamp(stamp, leader_, outbox_, out_);
+  reads_.RefuseAtLeader(outbox_, out_);
+  Advance(7);
+  leader_.is_current = false;
+  leader_.holds_lease = true;
+  reads_.AddStamp(stamp, leader_, outbox_, out_);
+  EXPECT_THAT(echoes(), SizeIs(1)) << "neither by a later leadership, nor before it is current";
 }
 
 }  // namespace

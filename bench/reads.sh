@@ -1,0 +1,44 @@
+#!/usr/bin/env bash
+# What each read mode costs at each of five nodes, where they are near each other and where they are not.
+#
+#   reads.sh [--round-trips "MS..."] [--duration SECONDS] [--in-flight N] [--plot FILE] [--base-port P]
+#
+# By default 0 and 10 ms between any two nodes, 3 seconds of gets for each mode and node, 64 in flight, and fifteen ports
+# from 17001 on. The client is near all nodes. Another one puts a hundred keys a second meanwhile.
+set -euo pipefail
+
+top=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+bin=${DECREE_BIN:-$top/build/bin}
+round_trips="0 10" duration=3 in_flight=64 plot= base_port=17001 count=5
+source "$top/bench/options.sh"
+read_options "round-trips=numbers duration=number in-flight=number plot=file base-port=number" "$@"
+source "$top/bench/distant_cluster.sh"
+
+nodes=$(mktemp -d)
+trap 'end_processes; rm -rf "$nodes"' EXIT
+load=("$bin/decree-bench" --keys 10000)
+
+status_of() { "$bin/decree" --endpoints "$1" status --json || true; }
+
+# Adds a line: the distance, the mode, the node's status before, the result, and its status after.
+measure() {  # MODE ENDPOINT
+  local before result
+  before=$(status_of "$2")
+  # It fails if a read does, which the table tells.
+  result=$("${load[@]}" --endpoints "$2" --load get --read "$1" --read-at "$2" --in-flight "$in_flight" \
+    --warm-up 300ms --duration "$duration" --json) || [ -n "$result" ] || fail "$1 reads at $2 have failed"
+  echo "[$round_trip, \"$1\", \"$2\", $before, ${result//$'\n'/}, $(status_of "$2")]" >>"$nodes/results"
+}
+
+for round_trip in $round_trips; do
+  decree_up
+  "${load[@]}" --endpoints "$endpoints" --in-flight 256 --preload-only >/dev/null
+  "${load[@]}" --endpoints "$endpoints" --load put --rate 100 --duration 1h >/dev/null 2>&1 &
+  pids+=($!)
+  for endpoint in ${endpoints//,/ }; do
+    echo "$round_trip ms: $endpoint" >&2
+    for mode in linearizable quorum at-least bounded=200ms stale; do measure "$mode" "$endpoint"; done
+  done
+  end_processes
+done
+python3 "$top/bench/reads_report.py" "$nodes/results" ${plot:+"$plot"}

@@ -1,0 +1,58 @@
+#include "rpc/options/read_option.h"
+
+#include <string>
+#include <utility>
+
+#include "paxos/base/status.h"
+#include "rpc/options/units.h"
+#include "rpc/read_token.h"
+
+namespace decree::rpc {
+namespace {
+
+std::string Allowed(TokenFrom token_from) {
+  return StrCat("linearizable, quorum, stale, bounded=DURATION or at-least",
+                token_from == TokenFrom::kOption ? "=TOKEN" : "");
+}
+
+StatusOr<ReadOptions> ParseRead(const std::string& text, TokenFrom token_from) {
+  for (const v1::ReadMode mode : {v1::READ_MODE_LINEARIZABLE, v1::READ_MODE_QUORUM, v1::READ_MODE_STALE}) {
+    if (text == NameOf(mode)) return ReadOptions(mode);
+  }
+  if (text == "at-least" && token_from == TokenFrom::kProgram) return ReadOptions(v1::READ_MODE_AT_LEAST);
+  const std::string argument = text.substr(text.find('=') + 1);
+  if (text.starts_with("at-least=") && token_from == TokenFrom::kOption) {
+    if (ReadToken::Decode(argument).has_value()) return ReadOptions::AtLeast(argument);
+    return absl::InvalidArgumentError(StrCat("\"", argument, "\" is no token; a write prints one with --json"));
+  }
+  if (text.starts_with("bounded=")) {
+    ASSIGN_OR_RETURN(const Duration bound, ParseDuration(argument));
+    if (bound >= std::chrono::microseconds(1)) return ReadOptions::Bounded(bound);
+    return absl::InvalidArgumentError("the bound must be above 0; a read that misses nothing is linearizable");
+  }
+  return absl::InvalidArgumentError(StrCat("\"", text, "\" is not allowed; allowed is ", Allowed(token_from)));
+}
+
+}  // namespace
+
+void AddReadOptions(CLI::App& app, ReadOptions& read, TokenFrom token_from) {
+  const auto check = [token_from](const std::string& text) {
+    return std::string(ParseRead(text, token_from).status().message());
+  };
+  const auto set = [&read, token_from](const std::string& text) { read = *ParseRead(text, token_from); };
+  app.add_option_function<std::string>(
+         "--read", set,
+         "linearizable: sees the latest write; quorum: the same, trusting no clock; stale: any node answers at once; "
+         "bounded: misses no write that is older; at-least: no older than an earlier answer")
+      ->default_str("linearizable")
+      ->check(CLI::Validator(check, Allowed(token_from)));
+  // Options take effect in the order in which they were added.
+  const auto fall_back = [&read] {
+    if (read.mode != v1::READ_MODE_BOUNDED)
+      throw CLI::ValidationError("--or-linearizable", "it needs --read bounded=DURATION");
+    read.or_linearizable = true;
+  };
+  app.add_flag_callback("--or-linearizable", fall_back, "A node that cannot prove the bound asks the leader");
+}
+
+}  // namespace decree::rpc
