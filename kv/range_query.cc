@@ -49,13 +49,14 @@ class RangeQuery {
                               .fills_cache = request_.revision() == 0,  // All pages but the first name a revision.
                               .steps_max = steps_max};
     ASSIGN_OR_RETURN(std::optional<std::string> next, view_.Scan(RangeOf(request_), page_.revision(), visit, options));
-    if (next.has_value()) page_.set_next(*std::move(next));
+    has_more_ = next.has_value();
+    if (has_more_) page_.set_next(*std::move(next));
     return OkStatus();
   }
 
   bool ReadShort() {
     gives_up_above_ = kBudgetBytes / kShortPagesPerPage;
-    return ReadByKey(kStepsMax / kShortPagesPerPage).ok() && (page_.next().empty() || is_full_);
+    return ReadByKey(kStepsMax / kShortPagesPerPage).ok() && (!has_more_ || is_full_);
   }
 
   Status ReadSorted() {
@@ -134,7 +135,8 @@ class RangeQuery {
   v1::RangeResponse& page_;
   size_t bytes_ = 0;  // of the page
   size_t gives_up_above_ = SIZE_MAX;
-  bool is_full_ = false;  // The next key is for the next page.
+  bool is_full_ = false;   // The next key is for the next page.
+  bool has_more_ = false;  // `next` does not tell if a range without an end is given up at its last key.
 };
 
 }  // namespace

@@ -63,6 +63,7 @@ TEST_F(RangeQueryTest, AShortPageIsWholeOrNotAtAll) {
   }
   kv_.Apply({PutCommand("large", std::string(100'000, 'v'))});
   EXPECT_FALSE(IsShort("first: 'large' page_bytes: 1")) << "a single key may exceed the limit of a page, but not this";
+  EXPECT_FALSE(IsShort("reverse: true")) << "though nothing of the range was passed";
 }
 
 }  // namespace
