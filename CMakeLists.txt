@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(decree VERSION 0.5.0 LANGUAGES CXX DESCRIPTION "A Multi-Paxos replicated key-value store")
+project(decree VERSION 0.6.0 LANGUAGES CXX DESCRIPTION "A Multi-Paxos replicated key-value store")
 
 option(DECREE_TESTS "Build the tests and the simulator" ON)
 option(DECREE_WERROR "Treat warnings as errors" OFF)

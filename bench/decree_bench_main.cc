@@ -65,6 +65,17 @@ struct Arguments {
   LoadOptions options;
 };
 
+void AddOverloadOptions(CLI::App& app, LoadOptions& options) {
+  app.add_option("--surge", options.surge.rate, "Requests a second, in place of --rate, for a part of the time");
+  rpc::AddDuration(app, "--surge-after", options.surge.after, "When the surge begins, counted from the warm-up's end",
+                   Duration::zero(), Seconds(86'400));
+  rpc::AddDuration(app, "--surge-for", options.surge.length, "For how long it lasts", Duration::zero(),
+                   Seconds(86'400));
+  app.add_option("--attempts", options.attempts, "How often a request that fails is sent, 10 ms after each failure")
+      ->check(rpc::Between(1, 1000))
+      ->capture_default_str();
+}
+
 void AddOptions(CLI::App& app, rpc::LayeredOptions& shared, Arguments& arguments) {
   app.footer(kFooter);
   app.set_version_flag("--version", std::string(rpc::kVersion));
@@ -97,6 +108,7 @@ void AddOptions(CLI::App& app, rpc::LayeredOptions& shared, Arguments& arguments
                  "How many requests to have without an answer: always so many, or with --rate at most")
       ->capture_default_str();
   app.add_option("--rate", arguments.options.rate, "Requests a second, due at random times; latency counts from then");
+  AddOverloadOptions(app, arguments.options);
   app.add_flag("--unary", arguments.target_options.unary,
                "Decree only: makes a unary call for each request, as clients without pipelines do");
   app.add_flag("--unpacked", arguments.target_options.unpacked,

@@ -9,8 +9,8 @@
 #   etcd_cluster.sh --data DIR version
 #   etcd_cluster.sh --data DIR wipe         stops all nodes and removes their data
 #
-# With RUN_BY in the environment, nodes are started by that command; with PEERS_AT=PORT they reach each other at PORT+N,
-# and something must pass that on to where they listen, 23890+N.
+# With RUN_BY in the environment, nodes are started by that command, and WITH gives them further flags; with
+# PEERS_AT=PORT they reach each other at PORT+N, and something must pass that on to where they listen, 23890+N.
 # Node N serves clients on port 23790+N. It touches only processes that it started.
 set -euo pipefail
 
@@ -46,7 +46,7 @@ fetch() {
 start_node() {
   pid_of "$1" >/dev/null && return
   # shellcheck disable=SC2086  # several words
-  setsid ${RUN_BY:-} "$etcd" --name "e$1" --data-dir "$data/e$1" --logger zap --log-level error \
+  setsid ${RUN_BY:-} "$etcd" --name "e$1" --data-dir "$data/e$1" --logger zap --log-level error ${WITH:-} \
     --listen-client-urls "http://$(client "$1")" --advertise-client-urls "http://$(client "$1")" \
     --listen-peer-urls "http://$(peer "$1")" --initial-advertise-peer-urls "$(reached_at "$1")" \
     --initial-cluster "e1=$(reached_at 1),e2=$(reached_at 2),e3=$(reached_at 3)" \

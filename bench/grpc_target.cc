@@ -32,6 +32,7 @@ GrpcTarget::~GrpcTarget() {
 
 Status GrpcTarget::Connect(Duration timeout) {
   const Time deadline = clock_.Now() + timeout;
+  for (const auto& channel : channels_) channel->GetState(/*try_to_connect=*/true);
   for (size_t i = 0; i < channels_.size(); ++i) {
     if (channels_[i]->WaitForConnected(After(deadline - clock_.Now()))) continue;
     return absl::UnavailableError(StrCat("no connection to ", options_.endpoints[i / options_.channels], " within ",

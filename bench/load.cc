@@ -22,6 +22,10 @@ Status LoadOptions::Validate() const {
   if (!(rate >= 0 && rate <= kRateMax)) {
     return absl::InvalidArgumentError(StrCat("rate is ", rate, "; it must be from 0 to ", kRateMax));
   }
+  if (!(surge.rate >= 0 && surge.rate <= kRateMax)) {
+    return absl::InvalidArgumentError(StrCat("surge is ", surge.rate, "; it must be from 0 to ", kRateMax));
+  }
+  if (surge.rate > 0 && rate == 0) return absl::InvalidArgumentError("a surge needs a rate before and after it");
   if (duration <= Duration::zero()) return absl::InvalidArgumentError("duration must be above 0");
   return OkStatus();
 }
@@ -48,7 +52,15 @@ class Load::Slot final : public Waiter {
   void Start(Workload::Request request, Time due) {
     request_ = request;
     due_ = due;
+    attempts_ = 0;
+    Attempt();
+  }
+
+  void Attempt() {
+    ++attempts_;
     redirects_ = 0;
+    attempted_at_ = attempts_ == 1 ? due_ : load_.clock_.Now();
+    tries_again_ = false;
     SendFirst();
   }
 
@@ -61,11 +73,14 @@ class Load::Slot final : public Waiter {
     if (request_.kind == Kind::kModify && sent_ == Kind::kGet && reply.status.ok()) {
       return Send(Kind::kSwap, reply.revision);
     }
+    tries_again_ = !reply.status.ok() && attempts_ < load_.options_.attempts && load_.phase_ == Phase::kRun;
     load_.OnDone(*this, reply, load_.clock_.Now());
   }
 
   const Workload::Request& request() const { return request_; }
   Time due() const { return due_; }
+  Time attempted_at() const { return attempted_at_; }
+  bool tries_again() const { return tries_again_; }
 
  private:
   void SendFirst() {
@@ -104,7 +119,10 @@ class Load::Slot final : public Waiter {
   Workload::Request request_{};
   Kind sent_ = Kind::kGet;
   Time due_;
-  int redirects_ = 0;
+  Time attempted_at_;
+  int attempts_ = 0;
+  int redirects_ = 0;  // of this attempt
+  bool tries_again_ = false;
 };
 
 // ---- Load ----
@@ -147,6 +165,7 @@ LoadResult Load::Run() {
   const Time end = measure_at + options_.duration;
   Time second_ends = start + Seconds(1);
   next_due_ = start;
+  surge_at_ = measure_at + options_.surge.after;
   result_ = {};
   for (Time now = start; now < end; now = clock_.Now()) {
     if (!is_measuring_ && now >= measure_at) {
@@ -173,8 +192,9 @@ LoadResult Load::Run() {
 
 void Load::StartWhatIsDue(Time now) {
   while (!resting_.empty() && resting_.front().first <= now) {
-    free_.push_back(resting_.front().second);
+    Slot& slot = *resting_.front().second;
     resting_.pop_front();
+    slot.tries_again() ? slot.Attempt() : free_.push_back(&slot);
   }
   for (Time due; !free_.empty() && TakeDue(now, due);) {
     Slot& slot = *free_.back();
@@ -199,12 +219,17 @@ bool Load::TakeDue(Time now, Time& due) {
   while (next_due_ <= now) {
     due_.push_back(next_due_);
     const double unit = (static_cast<double>(random_.Next() >> 11) + 1) * 0x1.0p-53;  // (0, 1]
-    next_due_ += Duration(static_cast<int64_t>(-std::log(unit) / options_.rate * 1e9));
+    next_due_ += Duration(static_cast<int64_t>(-std::log(unit) / RateAt(next_due_) * 1e9));
   }
   if (due_.empty()) return false;
   due = due_.front();
   due_.pop_front();
   return true;
+}
+
+double Load::RateAt(Time time) const {
+  const LoadOptions::Surge& surge = options_.surge;
+  return surge.rate > 0 && time >= surge_at_ && time < surge_at_ + surge.length ? surge.rate : options_.rate;
 }
 
 // Until when nothing happens of itself.
@@ -226,7 +251,12 @@ void Load::OnDone(Slot& slot, const Reply& reply, Time now) {
       rewrite_.push_back(key);
     }
   }
-  Note(kind, now - slot.due(), reply, now);
+  if (is_measuring_ && absl::IsResourceExhausted(reply.status)) result_.refusals.Add(now - slot.attempted_at());
+  if (slot.tries_again()) {
+    ++second_.retries;
+  } else {
+    Note(kind, now - slot.due(), reply, now);
+  }
   if (!reply.status.ok()) {
     resting_.emplace_back(now + kRest, &slot);
     return;

@@ -32,6 +32,14 @@ struct LoadOptions {
   size_t in_flight = 64;
   // Requests a second in the open loop; 0: closed loop.
   double rate = 0;
+  // Another rate, for a part of the measured time.
+  struct Surge {
+    double rate = 0;  // 0: there is none
+    Duration after = Seconds(10);
+    Duration length = Seconds(30);
+  } surge{};
+  // How often a request that fails is sent, with next to no pause, as a careless client would.
+  int attempts = 1;
   Duration warm_up = Seconds(2);  // Not measured.
   Duration duration = Seconds(10);
   uint64_t seed = 1;
@@ -43,6 +51,7 @@ struct LoadOptions {
 struct Second {
   uint64_t done = 0;
   uint64_t errors = 0;
+  uint64_t retries = 0;
   Duration p50{}, p99{}, max{};
 };
 
@@ -51,6 +60,7 @@ struct LoadResult {
   std::array<Histogram, kKinds> latency;   // Of what succeeded; a modification counts as one.
   std::map<std::string, uint64_t> errors;  // By status code.
   std::string first_error;
+  Histogram refusals;       // how long attempts have taken that were refused for overload
   uint64_t redirects = 0;   // answers that named another node, which was asked then
   uint64_t not_found = 0;   // reads of a key that is not there
   uint64_t swaps_lost = 0;  // swaps answered with another revision
@@ -92,6 +102,7 @@ class Load {
 
   void StartWhatIsDue(Time now);
   bool TakeDue(Time now, Time& due);
+  double RateAt(Time time) const;
   void OnDone(Slot& slot, const Reply& reply, Time now);
   void Note(Kind kind, Duration latency, const Reply& reply, Time now);
   void NoteRedirect() { result_.redirects += is_measuring_ ? 1 : 0; }
@@ -122,6 +133,7 @@ class Load {
   // Open loop.
   std::deque<Time> due_;
   Time next_due_;
+  Time surge_at_;
 
   // Measurement.
   bool is_measuring_ = false;

@@ -75,6 +75,10 @@ void PrintTable(const Report& report, std::ostream& out) {
   out << "\nlongest time without an answer: " << ToMilliseconds(result.longest_gap) << " ms\n";
   for (const auto& [code, times] : result.errors) out << "errors: " << times << " x " << code << '\n';
   if (!result.errors.empty()) out << "  the first: " << result.first_error << '\n';
+  if (result.refusals.count() > 0) {
+    out << "attempts refused for overload: " << result.refusals.count() << ", half of them within "
+        << ToMilliseconds(result.refusals.Percentile(50)) << " ms\n";
+  }
   if (result.redirects > 0) out << "requests that were sent on to another leader: " << result.redirects << '\n';
   if (result.not_found > 0) out << "reads of a key that is not there: " << result.not_found << '\n';
   if (result.swaps_lost > 0) out << "swaps that another write came before: " << result.swaps_lost << '\n';
@@ -115,6 +119,7 @@ std::string ToJson(const Report& report) {
   json["errors"] = Json::object();
   for (const auto& [code, times] : result.errors) json["errors"][code] = times;
   if (!result.errors.empty()) json["first_error"] = result.first_error;
+  if (result.refusals.count() > 0) json["refusals_us"] = LatencyJson(result.refusals);
   json["not_found"] = result.not_found;
   json["swaps_lost"] = result.swaps_lost;
   json["processes"] = Json::array();
@@ -132,6 +137,7 @@ std::string ToJson(const Report& report) {
   for (const Second& second : result.seconds) {
     json["over_time"].push_back({{"done", second.done},
                                  {"errors", second.errors},
+                                 {"retries", second.retries},
                                  {"p50_us", Microseconds(second.p50)},
                                  {"p99_us", Microseconds(second.p99)},
                                  {"max_us", Microseconds(second.max)}});

@@ -12,30 +12,7 @@ bin=${DECREE_BIN:-$top/build/bin}
 delay=5 in_flight=64 duration=10
 source "$top/bench/options.sh"
 read_options "delay=number in-flight=number duration=number" "$@"
-command -v strace >/dev/null || fail "strace is missing: apt-get install strace"
-[ -e "$bin/libslow_sync.so" ] || fail "$bin/libslow_sync.so is missing; ./tests/run.sh builds it"
-
-nodes=$(mktemp -d)
-decree_cluster() { "$top/deploy/cluster.sh" --data "$nodes/decree" --base-port 17001 "$@"; }
-etcd_cluster() { "$top/bench/etcd_cluster.sh" --data "$nodes/etcd" "$@"; }
-trap 'decree_cluster wipe; etcd_cluster wipe; rm -rf "$nodes"' EXIT
-
-up() {  # SYSTEM DELAY_US
-  case $1 in
-    decree)
-      echo "$2" >"$nodes/delay"
-      SYNC_DELAY=$nodes/delay LD_PRELOAD=$bin/libslow_sync.so decree_cluster up >/dev/null
-      endpoints=127.0.0.1:17001,127.0.0.1:17002,127.0.0.1:17003
-      ;;
-    etcd)
-      local hold=()
-      [ "$2" = 0 ] || hold=(strace -D -f --seccomp-bpf -qq -o /dev/null -e trace=fdatasync,fsync
-                            -e "inject=fdatasync,fsync:delay_enter=$2")
-      RUN_BY="${hold[*]}" etcd_cluster up
-      endpoints=$(etcd_cluster endpoints)
-      ;;
-  esac
-}
+source "$top/bench/slowed_clusters.sh"
 
 measure() {  # SYSTEM LABEL
   "$bin/decree-bench" --target "$1" --endpoints "$endpoints" --mix put=50,get=50 --in-flight "$in_flight" \

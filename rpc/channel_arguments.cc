@@ -22,7 +22,7 @@ struct Pace {
   int ping_every_ms;
   int ping_timeout_ms;
 };
-constexpr Pace kClientPace{100, 1000, 5000, 5000};
+constexpr Pace kClientPace{100, 500, 5000, 5000};
 constexpr Pace kNodePace{50, 250, 2000, 2000};
 constexpr Pace kServerPace{0, 0, 30'000, 10'000};
 // More frequent pings count as abuse. Well below the intervals above, so that ours never do.

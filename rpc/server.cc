@@ -180,7 +180,8 @@ void Server::OpenServices() {
   Methods& methods = client_port_.methods();
   kv_ = std::make_unique<KvService>(
       loop_, methods, *node_, *recovered_->machine, forwarder_,
-      KvService::Bounds{.admission = admission_, .forwarded = forwarded_, .answers = answers_});
+      KvService::Bounds{
+          .admission = admission_, .forwarded = forwarded_, .answers = answers_, .queue_delay = options_.queue_delay});
   auto_compaction_ = std::make_unique<AutoCompaction>(loop_, *node_, *recovered_->machine, options_.history);
   status_ = std::make_unique<NodeStatusReport>(
       NodeStatusReport::Sources{.clock = clock_,
@@ -338,6 +339,7 @@ void Server::FillClients(v1::NodeStatusResponse& status) {
   status.set_client_connections_max(usage.connections_max);
   status.set_client_calls(usage.calls);
   status.set_client_calls_max(usage.calls_max);
+  *status.mutable_writes() = kv_->write_counts();
 }
 
 std::vector<std::string> Server::MoveProblems() const {
@@ -354,7 +356,7 @@ std::vector<std::string> Server::Problems() const {
   std::vector<std::string> problems = problems_.Recent(loop_.Now());
   for (const auto& others :
        {peers_out_.Problems(), peers_in_.Problems(), client_port_.Problems(), peer_port_.Problems(), scrub_.Problems(),
-        disk_.Problems(), promotion_->Problems(), MoveProblems()}) {
+        disk_.Problems(), promotion_->Problems(), kv_->Problems(), MoveProblems()}) {
     problems.insert(problems.end(), others.begin(), others.end());
   }
   if (node_->IsLogHanging()) {

@@ -156,6 +156,12 @@ ProposeResult Replica::Propose(ProposalId id, CommandBytes command, Time deadlin
   return ProposeResult::kQueued;
 }
 
+Time Replica::WantsCommandsAt() const {
+  if (!leadership_ || pending_bytes() >= options_.batch_bytes_max) return kTimeNever;
+  const bool refuses = proposer_.is_closed() || alarms_.StopsWrites() || FindFullDisk(Room::kForAll).has_value();
+  return refuses ? Time::min() : proposer_.FreeSlotAt(chosen_index());
+}
+
 std::optional<FullDisk> Replica::FindFullDisk(Room needed) const {
   if (!leadership_) return std::nullopt;
   return leadership_->FindFullDisk(configuration_, needed, last_input_);

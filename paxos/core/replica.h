@@ -94,6 +94,9 @@ class Replica {
   // Queues a command. It is proposed by the next Flush that finds room in flight, or dropped once
   // `deadline` has passed before that. `needed`: what the disks of a quorum must have room for.
   ProposeResult Propose(ProposalId id, CommandBytes command, Time deadline, Room needed = Room::kForAll);
+  // From when on a leader would keep no command waiting, because it has a slot for it or refuses it; kTimeNever until
+  // something has happened.
+  Time WantsCommandsAt() const;
   // The room on this node's own disk, whenever that changes.
   void SetDisk(DiskRoom disk) { acceptor_.SetDisk(std::move(disk)); }
   // Asks for a linearizable read. Granted at once under the lease, if that will do, else after a round of messages.

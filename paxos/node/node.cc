@@ -152,6 +152,9 @@ void Node::Turn() {
   WriteLog();
   ApplyChosen();
   for (;;) {
+    if (const Time at = DrawsCommandsAt(); at != kTimeNever && at <= clock_.Now()) {
+      source_->Supply(options_.batch_bytes_max - replica_.pending_bytes());
+    }
     replica_.Flush(clock_.Now(), out_);
     LoseSight();
     // Only where nothing is under way: it may concern slots that are skipped.
@@ -166,6 +169,10 @@ void Node::Turn() {
   snapshots_.Tidy(replica_, clock_.Now());
   Publish();
   NoteLeadership();
+}
+
+Time Node::DrawsCommandsAt() const {
+  return source_ != nullptr && source_->HasCommands() ? replica_.WantsCommandsAt() : kTimeNever;
 }
 
 // ---- One round ----
@@ -401,7 +408,7 @@ Time Node::NextDeadline() const {
   Time next = std::min(replica_.NextDeadline(), snapshots_.NextDeadline());
   // Whoever uses the log now is an input when it ends.
   if (!unwritten_.empty() && !log_.is_out()) next = std::min(next, try_again_at_);
-  next = std::min(next, unapplied_.NextDeadline());
+  next = std::min({next, unapplied_.NextDeadline(), DrawsCommandsAt()});
   return proposed_.empty() && granted_.empty() ? next : std::min(next, LosesSightAt());
 }
 

@@ -27,6 +27,7 @@
 #include "paxos/core/replica.h"
 #include "paxos/log/segment_log.h"
 #include "paxos/node/apply_queue.h"
+#include "paxos/node/command_source.h"
 #include "paxos/node/log_worker.h"
 #include "paxos/node/published_state.h"
 #include "paxos/node/snapshot_transfer.h"
@@ -76,6 +77,8 @@ class Node {
   void BeforeLogWrite(std::function<void()> action) { before_log_write_ = std::move(action); }
   // `action` is called as soon as `TakeLogWork` has a write, so that a slow disk works while earlier slots are applied.
   void WhenLogWriteWaits(std::function<void()> action) { on_log_write_waiting_ = std::move(action); }
+  // `source` is asked whenever this node could propose; null: nobody is.
+  void DrawCommandsFrom(CommandSource* source) { source_ = source; }
 
   // ---- Inputs; each is followed, sooner or later, by a Turn ----
 
@@ -129,6 +132,7 @@ class Node {
   bool IsAtRest() const { return IsEmpty(out_) && unwritten_.empty() && unapplied_.empty() && !log_.is_out(); }
   // How long a change of leader may take before requests are told that something is wrong.
   Duration hand_over_max() const { return options_.election_timeout_max * 3 / 2; }
+  size_t batch_bytes_max() const { return options_.batch_bytes_max; }
   const Replica& replica() const { return replica_; }
   // What has held this node up; whoever drives it adds what else does.
   SlowWork& slow_work() { return slow_work_; }
@@ -153,6 +157,7 @@ class Node {
        const Identity& self, const RecoveredState& recovered, uint64_t seed);
 
   static bool IsEmpty(const Output& out);
+  Time DrawsCommandsAt() const;
   void Carry(Output& out);  // One round of Turn.
   // Makes what waits for it durable, if the disk has room.
   void WriteLog();
@@ -193,6 +198,7 @@ class Node {
   Replica replica_;
   std::function<void()> before_log_write_ = [] {};
   std::function<void()> on_log_write_waiting_ = [] {};
+  CommandSource* source_ = nullptr;
 
   Output out_;  // What the inputs since the last Turn have asked for.
   // Where the disk is full, these wait until there is room.

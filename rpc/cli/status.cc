@@ -142,6 +142,11 @@ void PrintTable(const std::vector<NodeAnswer>& answers) {
 
 std::string HexText(uint64_t number) { return StrCat(absl::Hex(number, absl::kZeroPad16)); }
 
+json WritesToJson(const v1::WriteCounts& writes) {
+  return {{"waiting", writes.waiting()}, {"proposed", writes.proposed()}, {"late", writes.late()},
+          {"shed", writes.shed()},       {"expired", writes.expired()},   {"abandoned", writes.abandoned()}};
+}
+
 json SnapshotToJson(const v1::NodeStatusResponse& status) {
   if (!status.has_snapshot()) return nullptr;
   const v1::SnapshotProgress& snapshot = status.snapshot();
@@ -199,6 +204,7 @@ json StatusToJson(const v1::NodeStatusResponse& status, uint64_t newest_chosen) 
             {"connections_max", status.client_connections_max()},
             {"calls", status.client_calls()},
             {"calls_max", status.client_calls_max()}}},
+          {"writes", WritesToJson(status.writes())},
           {"snapshot", SnapshotToJson(status)},
           {"members", members},
           {"quorums", {{"q1", status.q1()}, {"q2", status.q2()}}},

@@ -50,6 +50,7 @@ AttemptError TooLargeError(const Operation& operation) {
 ClientCore::ClientCore(ClientOptions options)
     : options_(std::move(options)),
       endpoints_(options_.endpoints, 0, options_.broken_time),
+      heard_at_(options_.endpoints.size(), Time::min()),
       distances_(options_.endpoints.size()),
       budget_(options_.retry_budget, PosixClock().Now()),
       random_(RandomSeed()),
@@ -228,6 +229,7 @@ void ClientCore::OnAttemptEnded(Operation& operation) {
   Work work;
   {
     const std::lock_guard lock(mutex_);
+    if (operation.end.status.ok() || operation.end.detail.has_value()) heard_at_[operation.endpoint] = loop_.Now();
     if (operation.end.status.ok()) {
       if (operation.asked_leader_only) {
         endpoints_.OnLed(operation.endpoint);
@@ -247,6 +249,11 @@ void ClientCore::OnAttemptEnded(Operation& operation) {
 void ClientCore::OnFailed(Operation& operation, Work& work) {
   const Time now = loop_.Now();
   AttemptError error = ReadAttemptError(operation.end, endpoints_.address(operation.endpoint), now - operation.sent_at);
+  if (WasBusy(operation, error, now)) {
+    error.is_broken = error.is_silent = false;
+    error.text = StrCat(endpoints_.address(operation.endpoint), " is busy, and has not come to the request within ",
+                        ToMilliseconds(now - operation.sent_at), " ms");
+  }
   if (error.is_silent) ++operation.silences;
   NoteEndpoint(operation, error, now);
   if (is_closing_) {
@@ -278,6 +285,11 @@ void ClientCore::OnFailed(Operation& operation, Work& work) {
     return Park(operation, work);
   }
   Pause(operation, work);
+}
+
+bool ClientCore::WasBusy(const Operation& operation, const AttemptError& error, Time now) const {
+  const bool has_timed_out = error.is_broken && error.code == absl::StatusCode::kDeadlineExceeded;
+  return has_timed_out && heard_at_[operation.endpoint] > now - (now - operation.sent_at) / 2;
 }
 
 void ClientCore::NoteEndpoint(const Operation& operation, const AttemptError& error, Time now) {

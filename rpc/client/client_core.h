@@ -137,6 +137,8 @@ class ClientCore {
   bool AwaitsSurvey(Operation& read, Time now, Work& work);
   void Probe(size_t endpoint, Time now, Work& work);
   void OnFailed(Operation& operation, Work& work);
+  // Whether the attempt has only run out of time behind others, which its node is answering.
+  bool WasBusy(const Operation& operation, const AttemptError& error, Time now) const;
   void NoteEndpoint(const Operation& operation, const AttemptError& error, Time now);
   // The time limit for an attempt.
   Duration PatienceFor(const Operation& operation, Time now) const;
@@ -158,6 +160,7 @@ class ClientCore {
   std::mutex mutex_;
   std::condition_variable all_ended_;
   Endpoints endpoints_;
+  std::vector<Time> heard_at_;  // by endpoint: when it last answered anything
   Distances distances_;
   RetryBudget budget_;
   Random random_;

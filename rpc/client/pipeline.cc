@@ -151,6 +151,7 @@ void Pipeline::Write() {
   }
   unsent_.erase(unsent_.begin(), unsent_.begin() + static_cast<std::ptrdiff_t>(count));
   if (batch.requests_size() == 0) return;
+  batch.mutable_requests(0)->set_sent_at_us(ToMicrosecondsUp(now.time_since_epoch()));
   is_writing_ = true;
   stream_->Write(batch, Tag(written_));
 }

@@ -17,6 +17,7 @@ add_library(decree_rpc_kv STATIC
   scans.cc
   transactions.cc
   waiting_room.cc
+  write_line.cc
   writer.cc
 )
 add_library(decree::rpc_kv ALIAS decree_rpc_kv)

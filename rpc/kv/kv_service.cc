@@ -46,15 +46,14 @@ KvService::KvService(EventLoop& loop, Methods& methods, paxos::Node& node, kv::S
       forwarded_(bounds.forwarded),
       leadership_(loop, node),
       room_(loop, node.hand_over_max()),
-      writer_(loop, node, machine, leadership_, room_, forwarder),
+      writer_(loop, node, machine, leadership_, room_, forwarder, bounds.queue_delay),
       reader_(loop, node, machine, leadership_, room_),
       lookups_(loop, kReadThreads),
       scans_(loop, machine, leadership_),
       pipelines_(
           loop, bounds.admission, bounds.answers, methods,
-          [this](const auto& stream, Duration time_left, v1::PipelinedRequest& wire, Admission::Place place) {
-            OnPipelined(stream, time_left, wire, std::move(place));
-          },
+          [this](const auto& stream, PipelineService::Timing timing, v1::PipelinedRequest& wire,
+                 Admission::Place place) { OnPipelined(stream, timing, wire, std::move(place)); },
           [this] { return leadership_.WithLeader(leadership_.Closing()); }) {
   Offer<v1::PutRequest, v1::PutResponse>(methods, "Put");
   Offer<v1::GetRequest, v1::GetResponse>(methods, "Get");
@@ -93,7 +92,7 @@ void KvService::OfferStreamRange(Methods& methods, Budget& answers) {
   });
 }
 
-void KvService::OnPipelined(const std::shared_ptr<PipelineService::Stream>& stream, Duration time_left,
+void KvService::OnPipelined(const std::shared_ptr<PipelineService::Stream>& stream, PipelineService::Timing timing,
                             v1::PipelinedRequest& wire, Admission::Place place) {
   UnmarkGuarded(wire);
   const bool is_known = VisitPipelined(wire, [&](auto method) {
@@ -101,7 +100,7 @@ void KvService::OnPipelined(const std::shared_ptr<PipelineService::Stream>& stre
     using Request = typename Method::Request;
     using Response = typename Method::Response;
     Serve(CallPtr<Request, Response>(std::make_shared<PipelinedCall<Request, Response>>(
-        stream, wire.id(), time_left, Method::In(wire), std::move(place))));
+        stream, wire.id(), timing, Method::In(wire), std::move(place))));
   });
   if (is_known) return;
   PipelineService::Refuse(*stream, wire.id(),
@@ -110,10 +109,15 @@ void KvService::OnPipelined(const std::shared_ptr<PipelineService::Stream>& stre
 
 // ---- Life ----
 
+void KvService::BeforeTurn() {
+  writer_.BeforeTurn();
+  pipelines_.Flush();
+}
+
 void KvService::AfterTurn() {
   reader_.AfterTurn();
-  pipelines_.Flush();
   writer_.AfterTurn();
+  pipelines_.Flush();
   if (leadership_changes_ == node_.leadership_changes()) return;
   leadership_changes_ = node_.leadership_changes();
   writer_.OnLeadershipChanged();
@@ -125,6 +129,11 @@ void KvService::Close() {
   reader_.Close();
   room_.TryAll();
   ClosePipelines();
+}
+
+std::vector<std::string> KvService::Problems() const {
+  if (!writer_.IsOverloaded()) return {};
+  return {"it is sent more writes than the cluster can carry out, and refuses some; send fewer, or see to the disks"};
 }
 
 // ---- The door ----
@@ -163,9 +172,14 @@ void KvService::ServeWrite(const CallPtr<Request, Response>& call, v1::Command c
   if (command.has_open_session()) command.mutable_open_session()->set_owner(ClientOf(call->caller()));
   const std::optional<Duration> time_left = LetIn(*call, Check(command));
   if (!time_left.has_value()) return;
-  writer_.Start(command, call->caller(),
-                {.no_forwarding = call->request().header().no_forwarding(), .time_left = *time_left},
-                [this, call](WriteEnd& end) { AnswerWrite(call, end); });
+  const std::optional<Duration> wait_in_stream = call->WaitInStream();
+  const WriteOptions options{.no_forwarding = call->request().header().no_forwarding(),
+                             .time_left = *time_left,
+                             .waited = wait_in_stream.value_or(Duration::zero()),
+                             .origin = call->origin(),
+                             .is_single = !wait_in_stream.has_value(),
+                             .requester = call.get()};
+  writer_.Start(command, call->caller(), options, [this, call](WriteEnd& end) { AnswerWrite(call, end); });
 }
 
 template <typename Request, typename Response>
@@ -226,7 +240,9 @@ void KvService::OnForwarded(PeerService::ForwardedCall call) {
   auto place = std::make_shared<Admission::Place>(forwarded_.Enter(peer, Admission::BytesOf(call.command().size())));
   const bool has_place = static_cast<bool>(*place);
   if (const auto failure = WhyNotIn(check, call.time_left(), has_place, forwarded_)) return call.Fail(*failure);
-  writer_.Start(*command, from, {.was_forwarded = true, .time_left = call.time_left()}, [call, place](WriteEnd& end) {
+  const WriteOptions options{
+      .was_forwarded = true, .time_left = call.time_left(), .origin = call.origin(), .is_single = call.may_be_shed()};
+  writer_.Start(*command, from, options, [call, place](WriteEnd& end) {
     end.failure.has_value() ? call.Fail(*end.failure) : call.Answer(std::move(end.result_bytes));
   });
 }

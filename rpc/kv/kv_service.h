@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "decree/v1/kv.pb.h"
 #include "kv/state_machine.h"
@@ -36,6 +37,7 @@ class KvService {
     Admission& admission;  // for clients' requests
     Admission& forwarded;  // for requests that other nodes forward
     Budget& answers;
+    Duration queue_delay = Milliseconds(50);  // the target of the line of writes
   };
 
   // All references must outlive the service, and `bounds` also the node. The service is offered at the port that has
@@ -46,7 +48,7 @@ class KvService {
   // Serves a write that another node has forwarded.
   void OnForwarded(PeerService::ForwardedCall call);
   // Sends the answers that are ready. Call it before each turn of the node, which takes as long as the disk does.
-  void BeforeTurn() { pipelines_.Flush(); }
+  void BeforeTurn();
   // Goes on with requests that waited for the node. Call it after each of its turns.
   void AfterTurn();
   // Takes no more requests off the pipelines, which end when their requests under way are answered.
@@ -56,6 +58,9 @@ class KvService {
   // Whether requests have arrived that were not admitted yet.
   bool has_unserved() const { return pipelines_.has_unserved(); }
   uint64_t stale_reads() const { return reader_.stale_reads(); }
+  v1::WriteCounts write_counts() const { return writer_.Counts(); }
+  // What is wrong, for the operator.
+  std::vector<std::string> Problems() const;
 
  private:
   using OutcomeCall = CallPtr<v1::OutcomeRequest, v1::OutcomeResponse>;
@@ -64,7 +69,7 @@ class KvService {
   template <typename Request, typename Response>
   void Offer(Methods& methods, const std::string& name);
   void OfferStreamRange(Methods& methods, Budget& answers);
-  void OnPipelined(const std::shared_ptr<PipelineService::Stream>& stream, Duration time_left,
+  void OnPipelined(const std::shared_ptr<PipelineService::Stream>& stream, PipelineService::Timing timing,
                    v1::PipelinedRequest& wire, Admission::Place place);
 
   // ---- What each method does with a call ----

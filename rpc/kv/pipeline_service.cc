@@ -9,6 +9,7 @@
 #include "paxos/base/rare_case.h"
 #include "rpc/failure.h"
 #include "rpc/kv/request_batch.h"
+#include "rpc/kv/stream_lag.h"
 #include "rpc/loop/answer_batches.h"
 #include "rpc/loop/request_bytes.h"
 
@@ -35,7 +36,7 @@ class PipelineService::Stream final : public ServerCall::Handler, public std::en
   }
 
   Budget::Holder& taker() { return taker_; }
-  const std::string& caller() const { return call_->connection()->address(); }
+  const Callers::Connection& connection() const { return *call_->connection(); }
   bool has_ended() const { return call_->is_ending(); }
 
   // Adds an answer to the next batch, for the caller to fill in; `room` covers its size on the wire. Null if nobody
@@ -71,9 +72,10 @@ class PipelineService::Stream final : public ServerCall::Handler, public std::en
     // gRPC holds the message until it is served, and has to have room for those of others.
     Budget::Holder& requests = call_->connection()->requests();
     if (!requests.HasClientRoom()) return CutOff();
-    arrived_at_ = owner_.loop_.Now();
     const size_t bytes = call_->received_bytes();
     batch_.emplace(call_->TakeStream(), bytes);
+    arrived_at_ = owner_.loop_.Now();
+    batch_lag_.reset();
     held_ = requests.Charge(bytes);
     held_.Excuse();
     ++owner_.unserved_;
@@ -114,7 +116,7 @@ class PipelineService::Stream final : public ServerCall::Handler, public std::en
   }
 
   void ServeBatch() {
-    const Duration waited = owner_.loop_.Now() - arrived_at_;
+    const Duration held = owner_.loop_.Now() - arrived_at_;
     const std::shared_ptr<Stream> self = shared_from_this();
     NeedsFlush();
     for (int i = 0; !batch_->empty(); ++i) {
@@ -125,9 +127,12 @@ class PipelineService::Stream final : public ServerCall::Handler, public std::en
       if (!place) return WaitForPlace();
       if (!batch_->TakeNext(request_)) continue;
       if (unanswered_++ == 0) call_->SetBusy(true);
-      owner_.serve_(self, TimeLeft(request_, waited), request_, std::move(place));
+      if (!batch_lag_.has_value()) batch_lag_ = lag_.OnBatch(request_.sent_at_us(), arrived_at_);
+      const Duration waited = *batch_lag_ + held;
+      owner_.serve_(self, {.waited = waited, .left = TimeLeft(request_, waited)}, request_, std::move(place));
     }
     DropBatch();
+    lag_.OnReading(owner_.loop_.Now());
     // The next batch may have come already. If it is served in this turn, its answers leave with these.
     if (!owner_.is_closing_) call_->Read();
   }
@@ -199,7 +204,9 @@ class PipelineService::Stream final : public ServerCall::Handler, public std::en
   std::optional<RequestBatch> batch_;  // not served completely
   Budget::Piece held_;                 // the memory of its message
   Time arrived_at_;
-  v1::PipelinedRequest request_;  // the request being served
+  StreamLag lag_;
+  std::optional<Duration> batch_lag_;  // known from its first request on
+  v1::PipelinedRequest request_;       // the request being served
   size_t unanswered_ = 0;
   Budget::Holder taker_;
   AnswerBatches<v1::ResponseBatch> unsent_;
@@ -243,7 +250,7 @@ void PipelineService::Close() {
 
 Budget::Holder& PipelineService::TakerOf(Stream& stream) { return stream.taker(); }
 
-const std::string& PipelineService::CallerOf(const Stream& stream) { return stream.caller(); }
+const Callers::Connection& PipelineService::ConnectionOf(const Stream& stream) { return stream.connection(); }
 
 bool PipelineService::HasEnded(const Stream& stream) { return stream.has_ended(); }
 

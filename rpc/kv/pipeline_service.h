@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -31,9 +32,13 @@ namespace decree::rpc {
 class PipelineService {
  public:
   class Stream;
-  // Serves an admitted request, which may be moved from. `time_left` is 0 if the client did not set it.
-  using Serve =
-      std::function<void(const std::shared_ptr<Stream>&, Duration time_left, v1::PipelinedRequest&, Admission::Place)>;
+  // Of a request when it is admitted.
+  struct Timing {
+    Duration waited;
+    Duration left;  // 0 if the client has set no deadline
+  };
+  // Serves an admitted request, which may be moved from.
+  using Serve = std::function<void(const std::shared_ptr<Stream>&, Timing, v1::PipelinedRequest&, Admission::Place)>;
 
   // Why a stream ends, when all that was read from it is answered, and nobody has seen the rest.
   using Closing = std::function<Failure()>;
@@ -51,7 +56,7 @@ class PipelineService {
 
   // The holder of the room for a stream's answers.
   static Budget::Holder& TakerOf(Stream& stream);
-  static const std::string& CallerOf(const Stream& stream);
+  static const Callers::Connection& ConnectionOf(const Stream& stream);
   static bool HasEnded(const Stream& stream);
   // Adds an answer to the stream's next batch, for the caller to fill in; `room` covers its size. Null if the stream
   // has ended.
@@ -84,17 +89,21 @@ class PipelinedCall final : public Call<Request, Response> {
   using StreamPtr = std::shared_ptr<PipelineService::Stream>;
 
   // Moves the contents out of `request`.
-  PipelinedCall(StreamPtr stream, uint64_t id, Duration time_left, Request& request, Admission::Place place)
-      : stream_(std::move(stream)), id_(id), time_left_(time_left) {
+  PipelinedCall(StreamPtr stream, uint64_t id, PipelineService::Timing timing, Request& request, Admission::Place place)
+      : stream_(std::move(stream)), id_(id), timing_(timing) {
     this->Enter(std::move(place));
     this->request_.Swap(&request);
     this->taker_ = {stream_, &PipelineService::TakerOf(*stream_)};
   }
 
   bool IsGone() const override { return PipelineService::HasEnded(*stream_); }
-  const std::string& caller() const override { return PipelineService::CallerOf(*stream_); }
+  const std::string& caller() const override { return PipelineService::ConnectionOf(*stream_).address(); }
+  Origin origin() const override { return PipelineService::ConnectionOf(*stream_).origin(); }
+  std::optional<Duration> WaitInStream() const override { return timing_.waited; }
   // The time left when the request arrived.
-  Duration TimeLeft(Duration fallback) const override { return time_left_ == Duration::zero() ? fallback : time_left_; }
+  Duration TimeLeft(Duration fallback) const override {
+    return timing_.left == Duration::zero() ? fallback : timing_.left;
+  }
   void Finish() override {
     this->LeavePlace();
     v1::PipelinedResponse* const wire =
@@ -109,7 +118,7 @@ class PipelinedCall final : public Call<Request, Response> {
  private:
   const StreamPtr stream_;
   const uint64_t id_;
-  const Duration time_left_;
+  const PipelineService::Timing timing_;
 };
 
 }  // namespace decree::rpc

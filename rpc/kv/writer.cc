@@ -24,6 +24,14 @@ using paxos::ProposalEnd;
 constexpr Duration kForwardGrace = Milliseconds(200);
 // The pause before a write that found no room tries again.
 constexpr Duration kTryAgainAfter = Milliseconds(10);
+// What a write takes of a slot beyond its bytes. It limits the number of small ones in a slot, and so the time that a
+// slot takes, for which everybody else waits.
+constexpr size_t kWeightOfEach = 512;
+// How many full slots may be proposed and not applied. If the state machine is slower than the log, writes wait in
+// line.
+constexpr size_t kSlotsUnappliedMax = 4;
+// For so long after a write was shed, the operator is told.
+constexpr Duration kTellOverloadFor = Seconds(5);
 
 // Whether this is the state machine's verdict on the request, which holds for all its copies.
 bool IsVerdict(const Failure& failure) {
@@ -44,18 +52,22 @@ void BecomeUnknown(Failure& failure) {
 
 // A write under way, and everybody who waits for it: when a client repeats a request of its session, the repeat waits
 // for the copy under way. Whatever the write waits for holds a reference to it.
-class Writer::Write : public std::enable_shared_from_this<Write> {
+class Writer::Write final : public WriteLine::Job, public std::enable_shared_from_this<Write> {
  public:
-  Write(Writer& writer, const v1::Command& command, const std::string& caller, bool was_forwarded)
+  Write(Writer& writer, const v1::Command& command, const std::string& caller, const WriteOptions& options)
       : writer_(writer),
         command_(std::make_shared<const std::string>(command.SerializeAsString())),
         id_(command.session(), command.number()),
         needed_(kv::MayAddToKeys(command) ? paxos::Room::kForAll : paxos::Room::kToFree),
         level_(LevelOf(command)),
         work_(kv::WorkOf(command)),
-        client_(work_ == 0      ? std::string()
-                : was_forwarded ? caller
-                                : ClientOf(caller)) {}
+        client_(work_ == 0              ? std::string()
+                : options.was_forwarded ? caller
+                                        : ClientOf(caller)),
+        claim_{.origin = options.origin,
+               .may_be_shed = options.is_single && !InSession() && IsSmall(),
+               .weight = command_->size() + kWeightOfEach},
+        waited_before_(options.waited) {}
 
   const RequestId& id() const { return id_; }
   // Whether the command is the same request.
@@ -71,20 +83,11 @@ class Writer::Write : public std::enable_shared_from_this<Write> {
 
   // Makes an attempt: the first, or another after something has changed.
   void Try() {
-    if (state_ == State::kEnded) return;
-    const Leadership& leadership = writer_.leadership_;
-    if (writer_.is_closing_) return Fail(leadership.Closing());
-    SendAway();
-    if (waiters_.empty()) return Finish();
-    give_up_at_ = LastDeadline();
-    waits_for_disk_ = false;
-    const NodeId leader = leadership.IsOwn() ? leadership.self() : leadership.LiveLeader();
-    const bool has_leader = leader == leadership.self() ? leadership.IsOwn() : writer_.forwarder_.IsConnected(leader);
-    if (!has_leader) return WaitForLeader();
-    // Nor may it be forwarded: an older leader would carry it out without its guard.
-    if (level_ > leadership.Level()) return Fail(leadership.NotUpgraded(level_));
-    if (!leadership.IsOwn()) return Forward(leader);
-    work_ == 0 ? Propose() : AwaitTurn();
+    if (state_ == State::kEnded || FindLeader() == paxos::kNoNode) return;
+    in_line_since_ = writer_.loop_.RoughlyNow();
+    if (work_ > 0 && writer_.leadership_.IsOwn()) return AwaitRoomForWork();
+    state_ = State::kInLine;
+    writer_.line_.Enter(shared_from_this(), claim_, in_line_since_);
   }
 
   // Tells those that go on by themselves when another node leads: whoever forwarded the write, and clients that want to
@@ -121,14 +124,91 @@ class Writer::Write : public std::enable_shared_from_this<Write> {
   }
 
  private:
-  enum class State { kWaiting, kProposed, kForwarded, kEnded };
+  enum class State { kWaiting, kInLine, kProposed, kForwarded, kEnded };
+
+  // The node that can carry the write out now. If there is none, the write has ended, or waits for one.
+  NodeId FindLeader() {
+    const Leadership& leadership = writer_.leadership_;
+    waits_for_disk_ = false;
+    SendAway();
+    const NodeId leader = leadership.IsOwn() ? leadership.self() : leadership.LiveLeader();
+    const bool has_leader = leader == leadership.self() ? leadership.IsOwn() : writer_.forwarder_.IsConnected(leader);
+    if (writer_.is_closing_) {
+      Fail(leadership.Closing());
+    } else if (waiters_.empty()) {
+      Finish();
+    } else if (!has_leader) {
+      WaitForLeader();
+    } else if (level_ > leadership.Level()) {
+      // Nor may it be forwarded: an older leader would carry it out without its guard.
+      Fail(leadership.NotUpgraded(level_));
+    } else {
+      return leader;
+    }
+    return paxos::kNoNode;
+  }
+
+  // ---- In line ----
+
+  bool OnTurn(Time now, bool is_crowded) override {
+    const NodeId leader = FindLeader();
+    if (leader == paxos::kNoNode || IsDroppedAt(now, is_crowded)) return false;
+    if (leader != writer_.leadership_.self()) {
+      Forward(leader);
+    } else if (work_ > 0) {
+      AwaitRoomForWork();  // This node did not lead when the write came.
+    } else {
+      Propose();
+    }
+    return state_ == State::kProposed || state_ == State::kForwarded;
+  }
+
+  void OnShed() override {
+    writer_.counts_.set_shed(writer_.counts_.shed() + 1);
+    Shed("newer ones go first");
+  }
+
+  // Ends the write if it would be carried out for nobody.
+  bool IsDroppedAt(Time now, bool is_crowded) {
+    turn_ = now;
+    give_up_at_ = LastDeadline();
+    const auto is_gone = [](const Waiter& waiter) {
+      return waiter.options.requester != nullptr && waiter.options.requester->IsGone();
+    };
+    if (std::all_of(waiters_.begin(), waiters_.end(), is_gone)) {
+      RARE_CASE("a write was dropped because its client had gone");
+      writer_.counts_.set_abandoned(writer_.counts_.abandoned() + 1);
+      Fail(NotExecuted(StatusCode::CANCELLED, StrCat("the call was cancelled", kNotCarriedOut)));
+      return true;
+    }
+    const Duration in_line = now - in_line_since_;
+    if (!writer_.service_time_.IsTooLate(give_up_at_ - now, waited_before_ + in_line, is_crowded)) return false;
+    RARE_CASE("a write was dropped because its deadline was too near");
+    writer_.counts_.set_expired(writer_.counts_.expired() + 1);
+    // Otherwise it has waited for a slow slot, and not behind others.
+    const bool is_overload = is_crowded || waited_before_ > in_line;
+    is_overload ? Shed("this one would not be answered before its deadline") : Fail(NoTurnInTime());
+    return true;
+  }
+
+  void Shed(const char* why) {
+    writer_.shed_at_ = writer_.loop_.RoughlyNow();
+    Failure failure = Overloaded(
+        StrCat("too many writes are waiting at ", writer_.leadership_.Name(), ", and ", why, kNotCarriedOut));
+    failure.detail.set_reason(v1::ErrorDetail::REASON_SHED);
+    Fail(failure);
+  }
+
+  // Large requests are held up at their senders, and it would cost much to have them sent again.
+  bool IsSmall() const { return Budget::SizeOf(command_->size()) == Budget::Size::kSmall; }
 
   // ---- At the leader ----
 
-  void AwaitTurn() {
+  void AwaitRoomForWork() {
+    state_ = State::kWaiting;
     crowded_ = writer_.leadership_.self();
     ticket_ = writer_.work_line_.Enter(client_, work_, [self = shared_from_this()] {
-      self->give_up_at_ = self->LastDeadline();
+      if (self->IsDroppedAt(self->writer_.loop_.Now(), /*is_crowded=*/false)) return false;
       self->Propose();
       return true;
     });
@@ -137,12 +217,15 @@ class Writer::Write : public std::enable_shared_from_this<Write> {
   void Propose() {
     state_ = State::kProposed;
     waits_since_ = kTimeNever;
+    writer_.proposed_weight_ += claim_.weight;
     writer_.node_.Propose(
         command_, give_up_at_, [self = shared_from_this()](ProposalEnd end) { self->OnProposalEnd(std::move(end)); },
         needed_);
   }
 
   void OnProposalEnd(ProposalEnd end) {
+    writer_.proposed_weight_ -= claim_.weight;
+    if (end.kind == ProposalEnd::Kind::kApplied) CountApplied();
     if (work_ > 0) writer_.work_line_.OnEnded(work_);
     if (waiters_.empty()) return Finish();  // Nobody waits any more.
     switch (end.kind) {
@@ -173,10 +256,19 @@ class Writer::Write : public std::enable_shared_from_this<Write> {
       case ProposalEnd::Kind::kAlarm:
         return Fail(writer_.leadership_.Alarm());
       case ProposalEnd::Kind::kDeadline:
-        return FailLate(NotExecuted(StatusCode::DEADLINE_EXCEEDED,
-                                    StrCat("the deadline has passed before ", writer_.leadership_.Name(),
-                                           " could propose the write", kNotCarriedOut)));
+        return FailLate(NoTurnInTime());
     }
+  }
+
+  void CountApplied() {
+    v1::WriteCounts& counts = writer_.counts_;
+    counts.set_proposed(counts.proposed() + 1);
+    if (waiters_.empty()) counts.set_late(counts.late() + 1);
+    NoteServiceTime();
+  }
+
+  void NoteServiceTime() {
+    if (!writer_.service_time_.IsNoted(turn_)) writer_.service_time_.Note(turn_, writer_.loop_.Now());
   }
 
   // ---- Elsewhere ----
@@ -184,14 +276,16 @@ class Writer::Write : public std::enable_shared_from_this<Write> {
   void Forward(NodeId leader) {
     state_ = State::kForwarded;
     forwarded_to_ = leader;
-    number_ = writer_.forwarder_.Forward(leader, command_, give_up_at_, [self = shared_from_this()](ForwardEnd end) {
-      self->OnForwarded(std::move(end));
-    });
+    number_ = writer_.forwarder_.Forward(
+        leader, command_, give_up_at_,
+        [self = shared_from_this()](ForwardEnd end) { self->OnForwarded(std::move(end)); }, Forwarder::Kind::kCommand,
+        {.origin = claim_.origin, .may_be_shed = claim_.may_be_shed});
   }
 
   void OnForwarded(ForwardEnd end) {
     switch (end.kind) {
       case ForwardEnd::Kind::kResult:
+        NoteServiceTime();
         return EndWithResult(forwarded_to_, std::move(end.result));
       case ForwardEnd::Kind::kFailure:
         return OnForwardFailed(std::move(end.failure));
@@ -208,7 +302,7 @@ class Writer::Write : public std::enable_shared_from_this<Write> {
       RARE_CASE("a forwarded write reached a node that does not lead");
       return WaitForLeader();
     }
-    // A failure with a reason is the state machine's verdict, which another attempt would not change.
+    // A failure with a reason is a verdict, which another attempt would not change, or not soon.
     const bool has_reason = failure.detail.reason() != v1::ErrorDetail::REASON_UNSPECIFIED;
     if (failure.code == StatusCode::RESOURCE_EXHAUSTED && was_not_executed && !has_reason) {
       crowded_ = forwarded_to_;
@@ -260,6 +354,7 @@ class Writer::Write : public std::enable_shared_from_this<Write> {
     if (waiters_.size() == 1 && state_ == State::kForwarded && !writer_.forwarder_.Withdraw(number_)) {
       state_ = State::kWaiting;
     }
+    if (waiters_.size() == 1 && state_ == State::kInLine) writer_.counts_.set_expired(writer_.counts_.expired() + 1);
     const Failure failure = TimedOut();
     // A proposal cannot be withdrawn, and a repeat that comes meanwhile is told how it ends.
     if (waiters_.size() == 1 && state_ != State::kProposed) Finish();
@@ -276,6 +371,8 @@ class Writer::Write : public std::enable_shared_from_this<Write> {
         return OutcomeUnknown(StatusCode::DEADLINE_EXCEEDED,
                               StrCat("n", forwarded_to_.value(), ", to which ", name,
                                      " has forwarded the write, did not answer before the deadline", kMayHappen));
+      case State::kInLine:
+        return NoTurnInTime();
       case State::kWaiting:
         if (waits_for_disk_) return writer_.leadership_.DiskFull(needed_);
         if (crowded_ != paxos::kNoNode) return Crowded();
@@ -284,6 +381,13 @@ class Writer::Write : public std::enable_shared_from_this<Write> {
         break;
     }
     return writer_.leadership_.NoLeader(kNotCarriedOut);
+  }
+
+  Failure NoTurnInTime() const {
+    const Leadership& leadership = writer_.leadership_;
+    return NotExecuted(StatusCode::DEADLINE_EXCEEDED,
+                       StrCat("the deadline has passed before ", leadership.Name(), " could ",
+                              leadership.IsOwn() ? "propose" : "forward", " the write", kNotCarriedOut));
   }
 
   Time LastDeadline() const {
@@ -353,6 +457,7 @@ class Writer::Write : public std::enable_shared_from_this<Write> {
     CHECK(state_ != State::kEnded) << "a write ends twice";
     state_ = State::kEnded;
     writer_.Forget(*this);
+    writer_.line_.Leave(*this);
     if (work_ > 0) writer_.work_line_.Withdraw(client_, ticket_);
   }
 
@@ -363,11 +468,15 @@ class Writer::Write : public std::enable_shared_from_this<Write> {
   const uint32_t level_;      // that the cluster must have
   const size_t work_;         // that it may cause beyond its size
   const std::string client_;  // whose turn it takes, if there is such work
+  const WriteLine::Claim claim_;
+  const Duration waited_before_;  // it was admitted
   FairLine::Ticket ticket_ = 0;
   std::optional<uint64_t> hash_;  // of the request
   std::list<Waiter> waiters_;
 
   State state_ = State::kWaiting;
+  Time in_line_since_;             // of the latest attempt
+  Time turn_;                      // of the latest attempt
   Time give_up_at_;                // of the latest attempt
   Time waits_since_ = kTimeNever;  // since when it has waited for a leader
   NodeId forwarded_to_;
@@ -378,7 +487,7 @@ class Writer::Write : public std::enable_shared_from_this<Write> {
 };
 
 Writer::Writer(EventLoop& loop, paxos::Node& node, const kv::StateMachine& machine, const Leadership& leadership,
-               WaitingRoom& room, Forwarder& forwarder)
+               WaitingRoom& room, Forwarder& forwarder, Duration queue_delay)
     : loop_(loop),
       node_(node),
       machine_(machine),
@@ -390,7 +499,41 @@ Writer::Writer(EventLoop& loop, paxos::Node& node, const kv::StateMachine& machi
                  [this] {
                    for (const std::shared_ptr<Write>& write : std::exchange(to_try_, {})) write->Try();
                  }),
-      work_line_(kv::kWorkMax) {}
+      line_(queue_delay),
+      work_line_(kv::kWorkMax) {
+  node_.DrawCommandsFrom(this);
+}
+
+bool Writer::HasCommands() const {
+  return line_.size() > 0 && proposed_weight_ < kSlotsUnappliedMax * node_.batch_bytes_max();
+}
+
+void Writer::Supply(size_t bytes) { line_.Serve({.weight = bytes}, loop_.Now()); }
+
+void Writer::ForwardSome() {
+  if (line_.size() == 0 || leadership_.IsOwn()) return;
+  const Forwarder::Room room = forwarder_.RoomAt(leadership_.LiveLeader());
+  if (room.writes > 0 && room.bytes > 0) line_.Serve({.weight = room.bytes, .jobs = room.writes}, loop_.Now());
+}
+
+void Writer::AfterTurn() {
+  ForwardSome();
+  line_.Shed(loop_.RoughlyNow());
+  ended_.clear();
+}
+
+void Writer::Close() {
+  is_closing_ = true;
+  line_.Serve({}, loop_.Now());
+}
+
+v1::WriteCounts Writer::Counts() const {
+  v1::WriteCounts counts = counts_;
+  counts.set_waiting(line_.size());
+  return counts;
+}
+
+bool Writer::IsOverloaded() const { return loop_.Now() < shed_at_ + kTellOverloadFor; }
 
 void Writer::TryLater(std::shared_ptr<Write> write) {
   to_try_.push_back(std::move(write));
@@ -406,7 +549,7 @@ void Writer::Start(v1::Command& command, const std::string& caller, const WriteO
     found->second->Join(options, std::move(done));
     return found->second->SendAway();
   }
-  const auto write = std::make_shared<Write>(*this, command, caller, options.was_forwarded);
+  const auto write = std::make_shared<Write>(*this, command, caller, options);
   write->Join(options, std::move(done));
   // A follower's table may lag behind, for example behind the end of the session.
   if (leadership_.IsOwn()) {

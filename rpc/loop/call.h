@@ -2,6 +2,7 @@
 // One request of a client, whether it came by a unary call or a pipeline, and the way back for its answer.
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -9,22 +10,31 @@
 #include "rpc/failure.h"
 #include "rpc/loop/admission.h"
 #include "rpc/loop/budget.h"
+#include "rpc/loop/caller_address.h"
 
 namespace decree::rpc {
 
-// Handlers share it for as long as they need it.
-template <typename Request, typename Response>
-class Call {
+// Whoever waits for the answer to a request, of any method.
+class Requester {
  public:
-  virtual ~Call() = default;
-
-  Request& request() { return request_; }
-  Response& response() { return response_; }
+  virtual ~Requester() = default;
 
   // Whether nobody waits for the answer any more.
   virtual bool IsGone() const = 0;
   // The address from which the request came, as gRPC names it.
   virtual const std::string& caller() const = 0;
+  virtual Origin origin() const = 0;
+  // For a request in a pipeline, how long it had waited when it was admitted.
+  virtual std::optional<Duration> WaitInStream() const { return std::nullopt; }
+};
+
+// Handlers share it for as long as they need it.
+template <typename Request, typename Response>
+class Call : public Requester {
+ public:
+  Request& request() { return request_; }
+  Response& response() { return response_; }
+
   // How long the caller will wait for the answer; `fallback` if it did not say.
   virtual Duration TimeLeft(Duration fallback) const = 0;
   // Gives the call its place among the admitted requests, held until it is answered or gone.

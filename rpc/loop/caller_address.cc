@@ -9,6 +9,7 @@
 #include <cstring>
 
 #include "absl/strings/str_replace.h"
+#include "paxos/base/checksum.h"
 #include "paxos/base/status.h"
 
 namespace decree::rpc {
@@ -66,6 +67,11 @@ std::string ClientOf(std::string_view caller) {
   if (caller.starts_with(kIpv6)) client = NetworkOf(HostOf(caller.substr(kIpv6.size())));
   if (client.empty()) return "this machine";
   return client.substr(0, kClientBytesMax);
+}
+
+Origin OriginOf(std::string_view caller) {
+  return {.client = static_cast<uint32_t>(Checksum(ClientOf(caller), 0)),
+          .connection = static_cast<uint32_t>(Checksum(caller, 0))};
 }
 
 }  // namespace decree::rpc

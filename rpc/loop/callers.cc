@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "paxos/base/rare_case.h"
-#include "rpc/loop/caller_address.h"
 
 namespace decree::rpc {
 namespace {
@@ -27,6 +26,7 @@ constexpr size_t kOldWeight = 3;
 Callers::Connection::Connection(Callers& callers, std::string address)
     : callers_(callers),
       address_(std::move(address)),
+      origin_(OriginOf(address_)),
       client_(callers.clients_.try_emplace(ClientOf(address_)).first),
       use_(callers.actions_.use_of(address_)),
       answers_(callers.budgets_.answers, client(), [this] { return CutOff(); }),

@@ -26,6 +26,7 @@
 #include "rpc/loop/admission.h"
 #include "rpc/loop/ages.h"
 #include "rpc/loop/budget.h"
+#include "rpc/loop/caller_address.h"
 #include "rpc/loop/shared_pool.h"
 
 namespace decree::rpc {
@@ -69,6 +70,7 @@ class Callers {
 
     // The client's address and port, as gRPC names them.
     const std::string& address() const { return address_; }
+    Origin origin() const { return origin_; }
     // The room for answers to unary calls, and for their requests while these are read.
     Budget::Holder& answers() { return answers_; }
     Budget::Holder& requests() { return requests_; }
@@ -106,6 +108,7 @@ class Callers {
 
     Callers& callers_;
     const std::string address_;
+    const Origin origin_;
     const Clients::iterator client_;
     size_t calls_ = 0;
     size_t busy_ = 0;                  // calls whose request is being served

@@ -27,6 +27,7 @@ class UnaryCall : public Call<Request, Response>, public UnaryReading {
 
   bool IsGone() const override { return wire().is_ending(); }
   const std::string& caller() const override { return wire().connection()->address(); }
+  Origin origin() const override { return wire().connection()->origin(); }
   Duration TimeLeft(Duration fallback) const override { return wire().TimeLeft(fallback); }
   void Finish() override {
     Leave(this->response_.ByteSizeLong());

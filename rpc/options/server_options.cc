@@ -78,6 +78,9 @@ void AddLimitOptions(LayeredOptions& all, ServerOptions& options) {
   all.Add("requests-max", options.requests_max,
           "How many requests may be without an answer; one client may have three quarters of them")
       ->check(Between(1, 1'000'000));
+  all.AddDuration("queue-delay", options.queue_delay,
+                  "In overload, writes that belong to no pipeline or session are refused once they have waited so long",
+                  Milliseconds(1), Seconds(60));
   all.Add("connections-max", options.connections_max,
           "How many connections clients may have; fewer, if the process may not have so many files open")
       ->check(Between(1, 1'000'000));

@@ -47,6 +47,7 @@ struct ServerOptions {
   Duration scrub_every = std::chrono::hours(7 * 24);
 
   size_t requests_max = 10'000;
+  Duration queue_delay = Milliseconds(50);
   size_t connections_max = 4096;
   size_t client_connections_max = 2048;
   // The memory that the node may use beside its caches, in bytes. It grows with `pending_bytes_max`.

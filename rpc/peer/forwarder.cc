@@ -46,7 +46,7 @@ bool Forwarder::IsConnected(NodeId node) const {
 }
 
 uint64_t Forwarder::Forward(NodeId node, std::shared_ptr<const std::string> command, Time answer_by, OnEnd done,
-                            Kind kind) {
+                            Kind kind, const Sender& sender) {
   CHECK(IsConnected(node)) << 'n' << node;
   Peer& peer = peers_[node];
   const uint64_t number = next_number_++;
@@ -55,7 +55,8 @@ uint64_t Forwarder::Forward(NodeId node, std::shared_ptr<const std::string> comm
                                     .bytes = bytes,
                                     .answer_by = answer_by,
                                     .done = std::move(done),
-                                    .kind = kind});
+                                    .kind = kind,
+                                    .sender = sender});
   peer.unsent.push_back(number);
   SendNext(node);
   return number;
@@ -74,6 +75,9 @@ void Forwarder::SendNext(NodeId node) {
     v1::ForwardedWrite wire;
     wire.set_number(number);
     wire.set_time_left_us(MicrosecondsUntil(write.answer_by, now));
+    wire.set_client(write.sender.origin.client);
+    wire.set_connection(write.sender.origin.connection);
+    wire.set_may_be_shed(write.sender.may_be_shed);
     write.kind == Kind::kCommand ? wire.set_command(*write.command) : wire.set_member_change(*write.command);
     if (!link.Send(EncodeElement(std::move(wire)))) return peer.unsent.push_front(number);
     write.command.reset();
@@ -134,6 +138,14 @@ void Forwarder::GiveUpAllBut(NodeId node) {
   for (auto& [id, peer] : peers_) {
     if (id != node && !peer.writes.empty()) OnBroken(peer);
   }
+}
+
+Forwarder::Room Forwarder::RoomAt(NodeId node) const {
+  const auto found = peers_.find(node);
+  if (found == peers_.end()) return {};
+  const Peer& peer = found->second;
+  return {.writes = kSentMax - std::min(kSentMax, peer.writes.size()),
+          .bytes = kSentBytesMax - std::min(kSentBytesMax, peer.sent_bytes)};
 }
 
 size_t Forwarder::outstanding() const {

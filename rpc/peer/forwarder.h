@@ -19,6 +19,7 @@
 
 #include "paxos/core/replica.h"
 #include "rpc/failure.h"
+#include "rpc/loop/caller_address.h"
 #include "rpc/loop/event_loop.h"
 #include "rpc/peer/peer_link.h"
 #include "rpc/peer/peer_links.h"
@@ -57,15 +58,26 @@ class Forwarder {
 
   bool IsConnected(paxos::NodeId node) const;
   enum class Kind { kCommand, kMemberChange };
+  // What the leader needs to know to give a write its turn.
+  struct Sender {
+    Origin origin;
+    bool may_be_shed;
+  };
   // Sends the command to a node that is connected, and returns the write's number. Calls `done` once, later, unless the
   // write is withdrawn.
   uint64_t Forward(paxos::NodeId node, std::shared_ptr<const std::string> command, Time answer_by, OnEnd done,
-                   Kind kind = Kind::kCommand);
+                   Kind kind = Kind::kCommand, const Sender& sender = {});
   // Withdraws a write that nobody waits for any more: `done` is destroyed without being called. True if the write was
   // already sent.
   bool Withdraw(uint64_t number);
   // Gives up all unanswered writes that were sent to nodes other than `node`.
   void GiveUpAllBut(paxos::NodeId node);
+  // How many more writes, and bytes, would be sent to this node at once.
+  struct Room {
+    size_t writes = kSentMax;
+    size_t bytes = kSentBytesMax;
+  };
+  Room RoomAt(paxos::NodeId node) const;
   // The number of writes under way or waiting here.
   size_t outstanding() const;
 
@@ -76,6 +88,7 @@ class Forwarder {
     Time answer_by;
     OnEnd done;  // null if nobody waits any more, though the other node may still answer
     Kind kind = Kind::kCommand;
+    Sender sender;
     bool was_sent = false;
   };
   struct Peer {

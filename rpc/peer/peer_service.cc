@@ -196,6 +196,8 @@ PeerService::ForwardedCall::ForwardedCall(std::shared_ptr<Stream> stream, v1::Fo
     : stream_(std::move(stream)),
       number_(write.number()),
       time_left_(std::chrono::microseconds(std::min(write.time_left_us(), kTimeLeftMaxUs))),
+      origin_{.client = write.client(), .connection = write.connection()},
+      may_be_shed_(write.may_be_shed()),
       is_member_change_(write.has_member_change()),
       command_(std::move(is_member_change_ ? *write.mutable_member_change() : *write.mutable_command())) {}
 

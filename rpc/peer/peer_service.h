@@ -19,6 +19,7 @@
 #include "paxos/core/replica.h"
 #include "rpc/failure.h"
 #include "rpc/loop/budget.h"
+#include "rpc/loop/caller_address.h"
 #include "rpc/loop/event_loop.h"
 #include "rpc/loop/methods.h"
 #include "rpc/loop/server_call.h"
@@ -97,6 +98,8 @@ class PeerService::ForwardedCall {
   bool is_member_change() const { return is_member_change_; }
   // The time that the client had left when the write arrived.
   Duration time_left() const { return time_left_; }
+  Origin origin() const { return origin_; }
+  bool may_be_shed() const { return may_be_shed_; }
 
   // Answers the write with a CommandResult or ChangeMembersResponse; does nothing if the stream has ended.
   void Answer(std::string result) const;
@@ -106,6 +109,8 @@ class PeerService::ForwardedCall {
   std::shared_ptr<Stream> stream_;
   uint64_t number_ = 0;
   Duration time_left_;
+  Origin origin_;
+  bool may_be_shed_ = false;
   bool is_member_change_ = false;
   std::string command_;
 };

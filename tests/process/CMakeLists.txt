@@ -23,6 +23,7 @@ add_executable(cluster_test
   snapshot_test.cc
   standard_services_test.cc
   state_test.cc
+  surge_test.cc
   transaction_test.cc
 
   # Clients that mean harm.
@@ -35,8 +36,10 @@ add_executable(cluster_test
   hostile/work_test.cc
 
   support/clients.cc
+  support/crowd.cc
   support/http2.cc
   support/load.cc
+  support/open_load.cc
   support/process_cluster.cc
 )
 target_link_libraries(cluster_test PRIVATE decree::client decree::rpc_base decree::rpc_loop decree::proto_services

@@ -208,6 +208,8 @@ void Proposer::ProposeBatches(Slot chosen_index, Time now, Output& out) {
   }
 }
 
+Time Proposer::FreeSlotAt(Slot chosen_index) const { return HasRecovered() ? NextBatchAt(chosen_index) : kTimeNever; }
+
 Time Proposer::NextBatchAt(Slot chosen_index) const {
   // With a full batch on its way it may be the link that holds, and more would only queue before the heartbeats.
   if (!HasRoom(chosen_index) || phase2_.bytes() >= options_.batch_bytes_max) return kTimeNever;

@@ -73,6 +73,9 @@ class Proposer {
   void OnVoterKnows(NodeId voter, Slot chosen_index) { phase2_.OnVoterKnows(voter, chosen_index); }
   void CheckChosen(Slot chosen_index) const { phase2_.CheckChosen(chosen_index); }
 
+  // When a command that was queued now would get a slot; kTimeNever if it would wait for something to happen.
+  Time FreeSlotAt(Slot chosen_index) const;
+
   void OnTick(const Configuration& configuration, Slot chosen_index, Time now, Outbox& outbox);
   Time NextDeadline() const;
 

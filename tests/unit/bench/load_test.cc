@@ -150,6 +150,21 @@ TEST_F(LoadTest, AnOpenLoopCountsFromWhenARequestWasDue) {
   EXPECT_GT(result.All().max(), Milliseconds(200));
 }
 
+TEST_F(LoadTest, ASurgeComesAndGoes) {
+  const LoadResult result =
+      Run("put=1", {.in_flight = 1000,
+                    .rate = 100,
+                    .surge = {.rate = 10'000, .after = Milliseconds(50), .length = Milliseconds(100)}});
+  EXPECT_THAT(result.All().count(), AllOf(Ge(800u), Le(1250u)));
+}
+
+TEST_F(LoadTest, WhatFailsIsSentAgainAndCountsOnce) {
+  target_.fail = [] { return absl::ResourceExhaustedError("too many"); };
+  const LoadResult result = Run("put=1", {.in_flight = 1, .attempts = 3});
+  EXPECT_GT(result.error_count(), 0u);
+  EXPECT_NEAR(result.refusals.count(), 3 * result.error_count(), 2);
+}
+
 TEST(LoadOptionsTest, RefusesWhatMakesNoSense) {
   EXPECT_THAT(LoadOptions{.in_flight = 0}.Validate().ToString(), HasSubstr("in-flight is 0"));
   EXPECT_THAT(LoadOptions{.rate = -1}.Validate().ToString(), HasSubstr("rate is -1"));

@@ -27,6 +27,9 @@ decree_test(NAME rpc_test LABEL unit
     kv/kv_service_test.cc
     kv/request_batch_test.cc
     kv/fair_line_test.cc
+    kv/service_time_test.cc
+    kv/stream_lag_test.cc
+    kv/write_line_test.cc
     loop/admission_test.cc
     loop/ages_test.cc
     loop/answer_batches_test.cc

@@ -36,6 +36,55 @@ TEST_F(NodeTest, ExecutesACommandAndAnswersIt) {
   EXPECT_EQ(log.appends, appends + 1) << "both in one write";
 }
 
+// Proposes one command whenever it is asked.
+struct OneByOne final : CommandSource {
+  explicit OneByOne(Node& of) : node(of) { node.DrawCommandsFrom(this); }
+  bool HasCommands() const override { return left > 0; }
+  void Supply(size_t) override {
+    --left;
+    node.Propose("a", kTimeNever, [this](ProposalEnd end) { ends.push_back(end.kind); });
+  }
+
+  Node& node;
+  int left = 3;
+  std::vector<ProposalEnd::Kind> ends;
+};
+
+TEST_F(NodeTest, CommandsAreDrawnAsSlotsBecomeFree) {
+  check::LogInMemory log(1, Voters(1));
+  EchoMachine machine;
+  const auto node = Start(log, machine);
+  OneByOne source(*node);
+  Pass(*node, Seconds(2));
+  EXPECT_THAT(source.ends, testing::AllOf(SizeIs(3), testing::Each(ProposalEnd::Kind::kApplied)));
+}
+
+TEST_F(NodeTest, NoCommandIsDrawnWhileASlotIsOnItsWay) {
+  check::LogInMemory log(1, Voters(3));
+  EchoMachine machine;
+  const auto node = Start(log, machine);
+  LeadOfThree(*node);
+  node->Propose("nobody votes for it", kTimeNever, [](ProposalEnd) {});
+  node->Turn();
+  OneByOne source(*node);
+  Pass(*node, Milliseconds(100));
+  EXPECT_EQ(source.left, 3);
+  EXPECT_GT(node->NextDeadline(), clock_.now);
+}
+
+TEST_F(NodeTest, CommandsThatWillBeRefusedDoNotWaitForASlot) {
+  check::LogInMemory log(1, Voters(1));
+  EchoMachine machine;
+  const auto node = Start(log, machine);
+  Pass(*node, Seconds(2));
+  node->SetDisk({.room = Room::kToFree});
+  Pass(*node, Milliseconds(300));
+  OneByOne source(*node);
+  EXPECT_LE(node->NextDeadline(), clock_.now);
+  node->Turn();
+  EXPECT_THAT(source.ends, testing::Contains(ProposalEnd::Kind::kDiskFull));
+}
+
 TEST_F(NodeTest, WithoutALeaderNothingIsProposed) {
   check::LogInMemory log(1, Voters(3));
   EchoMachine machine;

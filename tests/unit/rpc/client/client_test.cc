@@ -6,6 +6,8 @@
 #include <atomic>
 #include <chrono>
 #include <functional>
+#include <future>
+#include <latch>
 #include <memory>
 #include <thread>
 
@@ -118,6 +120,46 @@ TEST(ClientTest, AShortTimeIsNotDividedByTheNumberOfEndpoints) {
   });
   EXPECT_TRUE((*client)->Get("a").ok());
   late.join();
+}
+
+TEST(ClientTest, ANodeThatIsBusyWithOtherRequestsIsNotTakenForDead) {
+  FakeNode busy, other;
+  other.AnswerAll();
+  const auto client = *Client::Create(
+      {.endpoints = {busy.address(), other.address()}, .timeout = Milliseconds(600), .sessions = false});
+  const auto have_one_answered = [&] {
+    client->Put(v1::PutRequest(), [](const StatusOr<v1::PutResponse>&) {});
+    busy.AnswerPut(busy.AwaitBatch().requests(0).id());
+    std::this_thread::sleep_for(std::chrono::milliseconds(50));
+  };
+  have_one_answered();
+  std::promise<Status> end;
+  client->Put(v1::PutRequest(), [&](const StatusOr<v1::PutResponse>& put) { end.set_value(put.status()); });
+  EXPECT_NE(busy.AwaitBatch().requests(0).sent_at_us(), 0u);
+  auto ended = end.get_future();
+  while (ended.wait_for(Duration::zero()) != std::future_status::ready) have_one_answered();
+  EXPECT_THAT(ended.get().ToString(), testing::HasSubstr("is busy"));
+  have_one_answered();
+  EXPECT_EQ(other.requests(), 0);
+}
+
+TEST(ClientTest, WhatALostLeaderHadIsSentAgainWithinTheBudget) {
+  FakeNode lost, next;
+  next.AnswerAll();
+  next.LetSessionsOpen();
+  lost.LetSessionsOpen();
+  const auto client = *Client::Create({.endpoints = {lost.address(), next.address()},
+                                       .timeout = Seconds(2),
+                                       .retry_budget = {.tokens_max = 100, .tokens_per_second = 0}});
+  std::latch ended(1000);
+  for (int i = 0; i < 1000; ++i)
+    client->Put(v1::PutRequest(), [&](const StatusOr<v1::PutResponse>&) { ended.count_down(); });
+  while (lost.requests() + next.requests() < 1000) std::this_thread::sleep_for(std::chrono::milliseconds(5));
+  ASSERT_EQ(next.requests(), 0);
+  lost.Stop();
+  ended.wait();
+  EXPECT_THAT(next.requests(), testing::AllOf(testing::Ge(100), testing::Le(112)))
+      << "and a tenth of those that succeed";
 }
 
 // A client of two nodes that are of no use for a while.

@@ -386,15 +386,27 @@ TEST_F(FullQueueTest, AWriteThatFindsNoRoomInTimeWasNotCarriedOut) {
   for (Caller::Call* call : FillUp(Milliseconds(300))) {
     const auto put = client_.AnswerTo<v1::PutResponse>(*call);
     if (put.detail.outcome() != v1::ErrorDetail::OUTCOME_NOT_EXECUTED) continue;
-    EXPECT_EQ(put.status.error_code(), StatusCode::RESOURCE_EXHAUSTED);
+    EXPECT_EQ(put.status.error_code(), StatusCode::DEADLINE_EXCEEDED);
     refusals.push_back(put.status.error_message());
   }
-  // Less than four if a slow machine lets the client give up before it is told.
-  EXPECT_THAT(refusals, SizeIs(AllOf(Ge(1), Le(4))));
-  EXPECT_THAT(refusals, Each(HasSubstr("too many writes are waiting at n1; the write was not carried out")));
+  // Less than six if a slow machine lets the client give up before it is told.
+  EXPECT_THAT(refusals, SizeIs(AllOf(Ge(1), Le(6))));
+  EXPECT_THAT(refusals, Each(HasSubstr("before n1 could propose the write; the write was not carried out")));
   node_.is_stuck = false;
   node_.TurnUntil([this] { return node_.admission().requests() == 0; });
-  EXPECT_FALSE(Get("f").response.found());
+  for (const char* key : {"a", "f"}) EXPECT_FALSE(Get(key).response.found());
+  EXPECT_EQ(node_.kv().write_counts().expired(), 6u);
+}
+
+TEST_F(FullQueueTest, AWriteWhoseCallIsCancelledIsNotProposed) {
+  const std::vector<Caller::Call*> calls = FillUp(Seconds(10));
+  calls.front()->context.TryCancel();
+  client_.Status(*calls.front());
+  Get("a", v1::READ_MODE_STALE);  // It arrives behind the cancellation.
+  node_.is_stuck = false;
+  EXPECT_TRUE(client_.AnswerTo<v1::PutResponse>(*calls.back()).status.ok());
+  EXPECT_FALSE(Get("a").response.found());
+  EXPECT_EQ(node_.kv().write_counts().abandoned(), 1u);
 }
 
 // ---- One of three, which the others do not answer ----

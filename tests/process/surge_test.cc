@@ -1,0 +1,230 @@
+// Overload ends when its cause ends, and meanwhile the cluster does as much as it can, for those who still wait.
+//
+// A surge lasts for 6 seconds here, or for as many as SURGE_SECONDS says in the environment.
+
+#include <signal.h>
+#include <sys/resource.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <functional>
+#include <future>
+#include <iostream>
+#include <thread>
+
+#include <gtest/gtest.h>
+
+#include "tests/process/support/crowd.h"
+#include "tests/process/support/open_load.h"
+#include "tests/process/support/raw_pipeline.h"
+
+namespace decree::process {
+namespace {
+
+// The disks are what holds, at about 700 writes a second, so that load and refusals find a processor.
+class SurgeTest : public testing::Test {
+ protected:
+  static constexpr Duration kSync = Milliseconds(20);
+
+  explicit SurgeTest(const std::vector<std::string>& options = {"--batch-max", "8KiB"})
+      : cluster_(3, {.init = {}, .serve = options, .has_slow_disks = true}), leader_(cluster_.AwaitLeader()) {
+    DelaySyncs(kSync);
+    ballot_round_ = cluster_.StatusOf(leader_).ballot_round();
+  }
+
+  void DelaySyncs(Duration delay) {
+    for (uint32_t node = 1; node <= cluster_.size(); ++node) cluster_.DelaySyncs(node, delay);
+  }
+  uint32_t Follower() const { return leader_ % 3 + 1; }
+  std::vector<std::string> AllEndpoints() const {
+    return {cluster_.Endpoint(1), cluster_.Endpoint(2), cluster_.Endpoint(3)};
+  }
+  v1::WriteCounts Counts() const { return cluster_.StatusOf(leader_).writes(); }
+
+  // Writes a second that are carried out while enough are waiting.
+  double MeasurePeak() {
+    constexpr uint64_t kWrites = 1000;
+    RawPipeline pipeline(cluster_.Endpoint(leader_));
+    for (uint64_t id = 1; id <= kWrites; ++id) pipeline.AddPut(id, "peak/12345", "");
+    const auto start = std::chrono::steady_clock::now();
+    EXPECT_TRUE(pipeline.Send());
+    EXPECT_EQ(pipeline.Read(kWrites).size(), kWrites);
+    return kWrites / SecondsSince(start);
+  }
+
+  static Duration SurgeLength() {
+    const char* const seconds = std::getenv("SURGE_SECONDS");
+    return Seconds(seconds == nullptr ? 6 : std::atoi(seconds));
+  }
+
+  // `trouble` begins in the midst of the surge, and leaves the cluster this part of its capacity for the rest of it.
+  void Surge(
+      OpenLoad& load, const std::function<void()>& trouble = [] {}, double part_left = 1) {
+    const double peak = MeasurePeak();
+    load.SetRate(0.7 * peak);
+    load.Goodput(Seconds(1));
+    load.SetRate(3 * peak);
+    const double first = load.Goodput(SurgeLength() / 2) / peak;
+    trouble();
+    const double second = load.Goodput(SurgeLength() / 2) / peak;
+    EXPECT_GE(first, 0.8);
+    EXPECT_GE(second, 0.8 * part_left);
+    EXPECT_TRUE(TellsProblem(cluster_, leader_, "more writes than") ||
+                TellsProblem(cluster_, Follower(), "more writes than"));
+
+    DelaySyncs(sync_);
+    load.SetRate(0.7 * peak);
+    const auto end = std::chrono::steady_clock::now();
+    const auto is_as_before = [&] {
+      return load.Goodput(Seconds(1)) >= 0.95 * 0.7 * peak && static_cast<double>(Counts().waiting()) < peak / 10;
+    };
+    EXPECT_TRUE(WaitFor(is_as_before, Seconds(10)));
+    const v1::WriteCounts counts = Counts();
+    std::cout << "peak " << peak << "/s; of that in the surge " << first << ", then " << second << "; as before after "
+              << SecondsSince(end) << " s; " << counts.ShortDebugString() << "\n";
+    EXPECT_LT(counts.late(), counts.proposed() / 100);
+    EXPECT_EQ(cluster_.StatusOf(leader_).ballot_round(), ballot_round_) << cluster_.Log(leader_);
+    load.StopAndCheck();
+  }
+
+  Duration sync_ = kSync;  // before and after a surge
+  ProcessCluster cluster_;
+  uint32_t leader_;
+  uint64_t ballot_round_ = 0;
+};
+
+TEST_F(SurgeTest, OfCallsWhileTheDisksGetSlower) {
+  OpenLoad load(cluster_, leader_);
+  Surge(
+      load, [this] { DelaySyncs(2 * kSync); }, 0.5);
+  EXPECT_GT(Counts().shed(), 0u);
+}
+
+TEST_F(SurgeTest, OfCallsAtAFollower) {
+  OpenLoad load(cluster_, Follower());
+  Surge(load);
+  EXPECT_GT(Counts().shed(), 0u);
+}
+
+TEST_F(SurgeTest, OfCallsWhileThousandsReconnect) {
+  constexpr size_t kConnections = 2000;
+  rlimit files{};
+  ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &files), 0);
+  if (files.rlim_max < 4 * kConnections) GTEST_SKIP() << "too few files may be open";
+  files.rlim_cur = files.rlim_max;
+  ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &files), 0);
+  sync_ = 2 * kSync;  // The crowd needs a processor, too.
+  DelaySyncs(sync_);
+  ASSERT_TRUE(cluster_.NewClient()->Put("crowd", "its value").ok());
+  Crowd crowd(kConnections, cluster_.Endpoint(leader_), "crowd", "its value");
+  ASSERT_EQ(crowd.Reconnect(Seconds(20)), kConnections);
+  const auto reconnect = [&] {
+    const auto start = std::chrono::steady_clock::now();
+    EXPECT_EQ(crowd.Reconnect(Seconds(20)), kConnections);
+    std::cout << "all are back after " << SecondsSince(start) << " s\n";
+  };
+  std::future<void> reconnecting;
+  OpenLoad load(cluster_, leader_);
+  Surge(load, [&] { reconnecting = std::async(std::launch::async, reconnect); });
+}
+
+TEST_F(SurgeTest, OfTheLibraryWhileAFollowerStops) {
+  OpenLoad load(cluster_, AllEndpoints());
+  Surge(load, [this] { cluster_.Signal(Follower() % 3 + 1, SIGSTOP); });
+  EXPECT_EQ(Counts().shed(), 0u) << "sessions keep their order";
+}
+
+TEST_F(SurgeTest, OfTheLibraryAtAFollower) {
+  OpenLoad load(cluster_, {cluster_.Endpoint(Follower())});
+  Surge(load);
+}
+
+TEST_F(SurgeTest, OfTheLibraryWhileTheLeaderDies) {
+  OpenLoad load(cluster_, AllEndpoints());
+  Surge(load, [this] {
+    cluster_.Kill(leader_);
+    leader_ = cluster_.AwaitLeader(leader_);
+    ballot_round_ = cluster_.StatusOf(leader_).ballot_round();
+  });
+}
+
+// A stream is paused after 75 requests, and all others wait on the way.
+class PausedStreamTest : public SurgeTest {
+ protected:
+  PausedStreamTest() : SurgeTest({"--batch-max", "8KiB", "--requests-max", "100"}) {}
+};
+
+TEST_F(PausedStreamTest, DeadlinesRunWhileRequestsWaitToBeRead) {
+  OpenLoad load(cluster_, {cluster_.Endpoint(leader_)});
+  Surge(load);
+}
+
+// ---- Waiting in line ----
+
+class LineTest : public SurgeTest {
+ protected:
+  // Of one client's puts, one after the other, in milliseconds.
+  double P99At(uint32_t node) {
+    const auto client = cluster_.NewClientOf(node);
+    EXPECT_TRUE(client->Put("small", "opens the session").ok());
+    std::vector<double> times;
+    while (times.size() < 100) {
+      const auto start = std::chrono::steady_clock::now();
+      EXPECT_TRUE(client->Put("small", "v").ok());
+      times.push_back(1000 * SecondsSince(start));
+    }
+    std::ranges::sort(times);
+    return times[98];
+  }
+  static void SendPuts(RawPipeline& pipeline, uint64_t count) {
+    for (uint64_t id = 1; id <= count; ++id) {
+      pipeline.AddPut(id, "many", "v");
+      pipeline.Last().set_time_left_us(60'000'000);
+    }
+    EXPECT_TRUE(pipeline.Send());
+  }
+};
+
+TEST_F(LineTest, AClientWithThousandsOfWritesHoldsUpNoneWithOne) {
+  constexpr double kQueueDelayMs = 50;
+  for (const uint32_t node : {leader_, Follower()}) {
+    const double idle = P99At(node);
+    RawPipeline pipeline(cluster_.Endpoint(node));
+    SendPuts(pipeline, 15'000);
+    const double beside = P99At(node);
+    std::cout << "n" << node << ": p99 " << idle << " ms alone, " << beside << " beside the other\n";
+    EXPECT_LT(beside, 3 * idle + kQueueDelayMs);
+    EXPECT_GT(cluster_.StatusOf(node).writes().waiting(), 5000u);
+    pipeline.Cancel();
+  }
+}
+
+TEST_F(LineTest, TheWritesOfAClientThatHasGoneAreDropped) {
+  constexpr uint64_t kWrites = 5000;
+  {
+    RawPipeline pipeline(cluster_.Endpoint(leader_));
+    SendPuts(pipeline, kWrites);
+    pipeline.Read(1);
+  }
+  ASSERT_TRUE(WaitFor([this] { return Counts().abandoned() > 0 && Counts().waiting() == 0; }));
+  EXPECT_LT(Counts().proposed(), kWrites / 4);
+}
+
+// ---- The client library ----
+
+TEST(ReturnTest, AClientFindsANodeAgainSoonAfterItIsBack) {
+  ProcessCluster cluster(3);
+  const uint32_t node = cluster.AwaitLeader() % 3 + 1;
+  const auto client = cluster.NewClientOf(node, Milliseconds(100));
+  const auto is_answered = [&] { return client->NodeStatus(0).ok(); };
+  ASSERT_TRUE(WaitFor(is_answered));
+  cluster.Kill(node);
+  // Long enough for gRPC's pauses to have grown.
+  ASSERT_FALSE(WaitFor(is_answered, Seconds(3)));
+  cluster.Start(node);
+  ASSERT_TRUE(WaitFor([&] { return cluster.NewClientOf(node)->NodeStatus(0).ok(); }));
+  EXPECT_TRUE(WaitFor(is_answered, Seconds(1)));
+}
+
+}  // namespace
+}  // namespace decree::process
