@@ -41,9 +41,10 @@ def seconds_until(is_good, values):
 def row(run, begin, end):
     refusals = run.result.get("refusals_us")
     done, p50 = run.each_second("done"), run.each_second("p50_us")
+    median = statistics.median(p50[begin:end])  # 0 if in most seconds nothing was answered
     cells = [run.name, str(run.capacity),
              "%.0f %%" % (100 * statistics.mean(done[begin:end]) / run.capacity),
-             "%.0f" % (statistics.median(p50[begin:end]) / 1000),
+             "%.0f" % (median / 1000) if median > 0 else "none",
              "%.0f" % (refusals["p50"] / 1000) if refusals else "none",
              seconds_until(lambda some: statistics.mean(some) >= 0.95 * run.result["rate"], done[end:]),
              seconds_until(lambda some: 0 < min(some) and max(some) <= 2 * statistics.median(p50[:begin]), p50[end:])]

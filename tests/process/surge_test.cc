@@ -125,7 +125,9 @@ TEST_F(SurgeTest, OfCallsWhileThousandsReconnect) {
   };
   std::future<void> reconnecting;
   OpenLoad load(cluster_, leader_);
-  Surge(load, [&] { reconnecting = std::async(std::launch::async, reconnect); });
+  // For the five seconds or so that they take, which is all the rest of a short surge, they cost the loop up to half.
+  Surge(
+      load, [&] { reconnecting = std::async(std::launch::async, reconnect); }, SurgeLength() < Seconds(30) ? 0.5 : 1);
 }
 
 TEST_F(SurgeTest, OfTheLibraryWhileAFollowerStops) {
