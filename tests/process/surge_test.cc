@@ -21,10 +21,11 @@
 namespace decree::process {
 namespace {
 
-// The disks are what holds, at about 700 writes a second, so that load and refusals find a processor.
+// The disks are what holds, at about 350 writes a second, so that load and refusals find a processor, and the machine's
+// own delays count for little.
 class SurgeTest : public testing::Test {
  protected:
-  static constexpr Duration kSync = Milliseconds(20);
+  static constexpr Duration kSync = Milliseconds(40);
 
   explicit SurgeTest(const std::vector<std::string>& options = {"--batch-max", "8KiB"})
       : cluster_(3, {.init = {}, .serve = options, .has_slow_disks = true}), leader_(cluster_.AwaitLeader()) {
@@ -43,7 +44,7 @@ class SurgeTest : public testing::Test {
 
   // Writes a second that are carried out while enough are waiting.
   double MeasurePeak() {
-    constexpr uint64_t kWrites = 1000;
+    constexpr uint64_t kWrites = 500;
     RawPipeline pipeline(cluster_.Endpoint(leader_));
     for (uint64_t id = 1; id <= kWrites; ++id) pipeline.AddPut(id, "peak/12345", "");
     const auto start = std::chrono::steady_clock::now();
@@ -72,7 +73,7 @@ class SurgeTest : public testing::Test {
     EXPECT_TRUE(TellsProblem(cluster_, leader_, "more writes than") ||
                 TellsProblem(cluster_, Follower(), "more writes than"));
 
-    DelaySyncs(sync_);
+    DelaySyncs(kSync);
     load.SetRate(0.7 * peak);
     const auto end = std::chrono::steady_clock::now();
     const auto is_as_before = [&] {
@@ -87,7 +88,6 @@ class SurgeTest : public testing::Test {
     load.StopAndCheck();
   }
 
-  Duration sync_ = kSync;  // before and after a surge
   ProcessCluster cluster_;
   uint32_t leader_;
   uint64_t ballot_round_ = 0;
@@ -113,8 +113,6 @@ TEST_F(SurgeTest, OfCallsWhileThousandsReconnect) {
   if (files.rlim_max < 4 * kConnections) GTEST_SKIP() << "too few files may be open";
   files.rlim_cur = files.rlim_max;
   ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &files), 0);
-  sync_ = 2 * kSync;  // The crowd needs a processor, too.
-  DelaySyncs(sync_);
   ASSERT_TRUE(cluster_.NewClient()->Put("crowd", "its value").ok());
   Crowd crowd(kConnections, cluster_.Endpoint(leader_), "crowd", "its value");
   ASSERT_EQ(crowd.Reconnect(Seconds(20)), kConnections);
@@ -165,6 +163,8 @@ TEST_F(PausedStreamTest, DeadlinesRunWhileRequestsWaitToBeRead) {
 
 class LineTest : public SurgeTest {
  protected:
+  LineTest() { DelaySyncs(kSync / 2); }
+
   // Of one client's puts, one after the other, in milliseconds.
   double P99At(uint32_t node) {
     const auto client = cluster_.NewClientOf(node);

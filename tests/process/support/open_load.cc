@@ -17,7 +17,7 @@ namespace {
 constexpr int kLibraryClients = 3;
 constexpr int kCallConnections = 8;
 constexpr int kCallAttempts = 3;
-constexpr Duration kWriteTimeout = Seconds(2);
+constexpr Duration kWriteTimeout = Seconds(1);
 constexpr std::string_view kAddedPrefix = "added/";
 
 v1::AddRequest AddFor(size_t number) {
