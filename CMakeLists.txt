@@ -1,32 +1,39 @@
 cmake_minimum_required(VERSION 3.25)
-project(decree VERSION 0.6.0 LANGUAGES CXX DESCRIPTION "A Multi-Paxos replicated key-value store")
+project(decree VERSION 0.7.0 LANGUAGES CXX DESCRIPTION "A Multi-Paxos replicated key-value store")
 
-option(DECREE_TESTS "Build the tests and the simulator" ON)
+# A project that adds this one as a subdirectory gets the client library, and keeps its own settings.
+option(DECREE_PROGRAMS "Build the server and the other programs, not only the client library" ${PROJECT_IS_TOP_LEVEL})
+option(DECREE_TESTS "With the programs, build the tests and the simulator" ${PROJECT_IS_TOP_LEVEL})
 option(DECREE_WERROR "Treat warnings as errors" OFF)
 option(DECREE_PLANTED_BUGS "Build the simulator with its deliberate faults; never for a server" OFF)
 option(DECREE_FUZZ "Build the fuzz targets with libFuzzer, which takes clang; tests/fuzz.sh does all of it" OFF)
 set(DECREE_SANITIZE "" CACHE STRING "Sanitizers to build with: address,undefined or thread")
-# The whole takes half the time this way. After an edit, files by themselves are quicker: -DCMAKE_UNITY_BUILD=OFF.
-option(CMAKE_UNITY_BUILD "Compile several sources of a target as one" ON)
-set(CMAKE_UNITY_BUILD_BATCH_SIZE 12 CACHE STRING "How many sources at most to compile as one")
 
-if(NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
-  set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "Build type" FORCE)
+if(PROJECT_IS_TOP_LEVEL)
+  # The whole takes half the time this way. After an edit, files by themselves are quicker: -DCMAKE_UNITY_BUILD=OFF.
+  option(CMAKE_UNITY_BUILD "Compile several sources of a target as one" ON)
+  set(CMAKE_UNITY_BUILD_BATCH_SIZE 12 CACHE STRING "How many sources at most to compile as one")
+  if(NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
+    set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "Build type" FORCE)
+  endif()
+  # Assertions are glog's CHECK, which never depends on NDEBUG; -O2 with debug info is the release build.
+  set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g -DNDEBUG")
+  set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
+  set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
+  find_program(DECREE_CCACHE ccache)
+  if(DECREE_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
+    set(CMAKE_CXX_COMPILER_LAUNCHER ${DECREE_CCACHE})
+  endif()
+else()
+  set(CMAKE_UNITY_BUILD ON)
+  set(CMAKE_UNITY_BUILD_BATCH_SIZE 12)
 endif()
-# Assertions are glog's CHECK, which never depends on NDEBUG; -O2 with debug info is the release build.
-set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g -DNDEBUG")
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
-set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_OPTIMIZE_DEPENDENCIES ON)  # a library is compiled without waiting for those that it will be linked with
-set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
-
-find_program(DECREE_CCACHE ccache)
-if(DECREE_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${DECREE_CCACHE})
-endif()
+include(GNUInstallDirs)
 
 if(DECREE_FUZZ)
   if(NOT CMAKE_CXX_COMPILER_ID MATCHES "Clang")
@@ -57,6 +64,25 @@ find_package(Threads REQUIRED)
 find_package(Protobuf REQUIRED)
 find_package(gRPC CONFIG REQUIRED)
 find_package(absl CONFIG REQUIRED)
+
+# What our own code is compiled with; generated code links none of it.
+add_library(decree_warnings INTERFACE)
+target_compile_options(decree_warnings INTERFACE -Wall -Wextra -Wnon-virtual-dtor
+  -Wno-missing-field-initializers
+  $<$<BOOL:${DECREE_WERROR}>:-Werror>)
+target_include_directories(decree_warnings INTERFACE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/rpc/include)
+target_compile_definitions(decree_warnings INTERFACE
+  $<$<BOOL:${DECREE_PLANTED_BUGS}>:DECREE_PLANTED_BUGS=1>)
+
+# For what goes into the client library, which an application may link into a shared one of its own.
+set(decree_relocatable -fPIC -fno-semantic-interposition)
+
+add_subdirectory(proto)
+add_subdirectory(rpc/client)
+if(NOT DECREE_PROGRAMS)
+  return()
+endif()
+
 find_package(leveldb CONFIG REQUIRED)
 find_package(glog CONFIG REQUIRED)
 find_package(CLI11 CONFIG REQUIRED)
@@ -66,22 +92,12 @@ find_path(XXHASH_INCLUDE_DIR xxhash.h REQUIRED)
 find_library(XXHASH_LIBRARY xxhash REQUIRED)
 find_library(TCMALLOC_LIBRARY tcmalloc_minimal REQUIRED)
 
-# What our own code is compiled with; generated code links none of it.
-add_library(decree_warnings INTERFACE)
-target_compile_options(decree_warnings INTERFACE -Wall -Wextra -Wnon-virtual-dtor
-  -Wno-missing-field-initializers
-  $<$<BOOL:${DECREE_WERROR}>:-Werror>)
-target_include_directories(decree_warnings INTERFACE ${PROJECT_SOURCE_DIR})
-target_compile_definitions(decree_warnings INTERFACE
-  $<$<BOOL:${DECREE_PLANTED_BUGS}>:DECREE_PLANTED_BUGS=1>)
-
 # What programs under load allocate with.
 add_library(decree_allocator INTERFACE)
 if(NOT DECREE_SANITIZE)  # sanitizers replace malloc themselves
   target_link_libraries(decree_allocator INTERFACE ${TCMALLOC_LIBRARY})
 endif()
 
-add_subdirectory(proto)
 add_subdirectory(paxos)
 add_subdirectory(kv)
 add_subdirectory(rpc)

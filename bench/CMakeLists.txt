@@ -25,7 +25,8 @@ target_link_libraries(decree_bench_targets
   PUBLIC decree::bench decree::client decree::rpc_base decree::rpc_loop decree::proto_services gRPC::grpc++)
 
 add_executable(decree-bench decree_bench_main.cc)
-target_link_libraries(decree-bench PRIVATE decree_bench_targets decree::kv decree::read_option decree_allocator)
+target_link_libraries(decree-bench PRIVATE decree_bench_targets decree::kv decree::read_option decree::steady_waits
+                                           decree_allocator)
 
 add_executable(decree-bench-report report_main.cc)
 target_link_libraries(decree-bench-report PRIVATE decree::bench decree::options)

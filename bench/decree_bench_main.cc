@@ -24,13 +24,14 @@
 #include "bench/report.h"
 #include "bench/target.h"
 #include "bench/workload.h"
+#include "decree/client.h"
 #include "kv/limits.h"
-#include "rpc/client/client.h"
 #include "rpc/loop/grpc_process.h"
 #include "rpc/options/arguments.h"
 #include "rpc/options/checks.h"
 #include "rpc/options/layered_options.h"
 #include "rpc/options/read_option.h"
+#include "rpc/read_modes.h"
 #include "rpc/version.h"
 
 namespace decree::bench {
@@ -56,7 +57,7 @@ struct Arguments {
   std::string load = "put";
   std::string mix;
   std::string distribution;
-  rpc::ReadOptions read;
+  ReadOptions read;
   bool preload = false;
   bool preload_only = false;
   bool is_json = false;
@@ -87,10 +88,11 @@ void AddOptions(CLI::App& app, rpc::LayeredOptions& shared, Arguments& arguments
       ->delimiter(',')
       ->check(rpc::Address());
   CLI::Option* const load =
-      app.add_option("--load", arguments.load,
-                     "put, get, stale-get, swap, modify (a read and a swap), insert (new keys), add (to counters), "
-                     "range (100 keys), txn (a compare and two puts), count (all keys), mixed, or YCSB's ycsb-a, -b, "
-                     "-c, -d, -f")
+      app.add_option(
+             "--load", arguments.load,
+             "put, get, stale-get, swap, modify (a read and a swap, until it succeeds), insert (new keys), add (to "
+             "counters), "
+             "range (100 keys), txn (a compare and two puts), count (all keys), mixed, or YCSB's ycsb-a to ycsb-f")
           ->capture_default_str();
   app.add_option("--mix", arguments.mix, "Shares of kinds in place of a load, such as put=50,get=50")->excludes(load);
   rpc::AddReadOptions(app, arguments.read, rpc::TokenFrom::kProgram);
@@ -167,7 +169,7 @@ Status Complete(Arguments& arguments) {
   for (size_t kind = 0; kind < kKinds; ++kind) {
     target.needs_leader |= workload.shares[kind] > 0 && IsLed(target, static_cast<Kind>(kind));
   }
-  const rpc::ClientOptions client{.endpoints = arguments.target_options.endpoints};
+  const ClientOptions client{.endpoints = arguments.target_options.endpoints};
   RETURN_IF_ERROR(client.Validate());
   return arguments.options.Validate();
 }

@@ -9,13 +9,13 @@
 #include <vector>
 
 #include "bench/store_target.h"
+#include "decree/consistency.h"
+#include "decree/page_keys.h"
+#include "decree/read_options.h"
 #include "decree/v1/admin.grpc.pb.h"
 #include "decree/v1/kv.grpc.pb.h"
-#include "rpc/client/consistency.h"
-#include "rpc/client/pipeline.h"
+#include "rpc/client/core/pipeline.h"
 #include "rpc/failure.h"
-#include "rpc/page_keys.h"
-#include "rpc/read_options.h"
 
 namespace decree::bench {
 namespace {
@@ -38,11 +38,11 @@ void FillReply(const v1::CompareAndSwapResponse& response, Reply& reply) {
 void FillReply(const v1::CounterResponse& response, Reply& reply) { reply.revision = response.header().revision(); }
 void FillReply(const v1::RangeResponse& response, Reply& reply) {
   reply.found = response.count() > 0;
-  if (!rpc::IsWellFormed(response)) {
+  if (!IsWellFormed(response)) {
     reply.status = absl::InternalError("the page is malformed");
     return;
   }
-  for (const rpc::KeyView key : rpc::PageKeys(response)) reply.revision = std::max(reply.revision, key.mod_revision);
+  for (const KeyView key : PageKeys(response)) reply.revision = std::max(reply.revision, key.mod_revision);
 }
 void FillReply(const v1::TxnResponse& response, Reply& reply) {
   reply.swapped = response.succeeded();
@@ -55,7 +55,7 @@ std::string LeaderIn(const std::optional<v1::ErrorDetail>& detail) {
 
 class DecreeTarget final : public StoreTarget {
  public:
-  DecreeTarget(const TargetOptions& options, const rpc::ReadOptions& read)
+  DecreeTarget(const TargetOptions& options, const ReadOptions& read)
       : StoreTarget(options), read_(read), kv_(MakeStubs<v1::KV>()), admin_(MakeStubs<v1::Admin>()) {
     for (const auto& channel : channels()) {
       pipelines_.push_back(std::make_unique<rpc::Pipeline>(v1::KV::NewStub(channel), queue(), clock(),
@@ -214,8 +214,8 @@ class DecreeTarget final : public StoreTarget {
 
   std::string LeaderNamedBy(const Call& call) const override { return LeaderIn(rpc::ReadErrorDetail(call.context)); }
 
-  const rpc::ReadOptions read_;
-  rpc::Consistency seen_;  // At-least reads ask for the newest state that any request has seen.
+  const ReadOptions read_;
+  Consistency seen_;  // At-least reads ask for the newest state that any request has seen.
   const std::vector<std::unique_ptr<Stub>> kv_;
   const std::vector<std::unique_ptr<v1::Admin::Stub>> admin_;
   std::vector<std::unique_ptr<rpc::Pipeline>> pipelines_;  // one for each channel
@@ -268,7 +268,7 @@ void DecreeTarget::Send(Kind kind, v1::PipelinedRequest wire, Waiter& waiter) {
 
 }  // namespace
 
-std::unique_ptr<Target> MakeDecreeTarget(const TargetOptions& options, const rpc::ReadOptions& read) {
+std::unique_ptr<Target> MakeDecreeTarget(const TargetOptions& options, const ReadOptions& read) {
   return std::make_unique<DecreeTarget>(options, read);
 }
 

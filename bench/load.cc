@@ -73,6 +73,10 @@ class Load::Slot final : public Waiter {
     if (request_.kind == Kind::kModify && sent_ == Kind::kGet && reply.status.ok()) {
       return Send(Kind::kSwap, reply.revision);
     }
+    if (request_.kind == Kind::kModify && reply.status.ok() && !reply.swapped && load_.phase_ == Phase::kRun) {
+      if (load_.is_measuring_) ++load_.result_.swaps_repeated;
+      return SendFirst();
+    }
     tries_again_ = !reply.status.ok() && attempts_ < load_.options_.attempts && load_.phase_ == Phase::kRun;
     load_.OnDone(*this, reply, load_.clock_.Now());
   }
@@ -110,7 +114,7 @@ class Load::Slot final : public Waiter {
 
   std::string EndOf(Kind kind) const {
     const Workload& workload = load_.workload_;
-    if (kind == Kind::kRange) return workload.KeyAt(request_.key + kRangeKeys);
+    if (kind == Kind::kRange) return workload.KeyAt(request_.key + request_.range_keys);
     if (kind == Kind::kTxn) return workload.KeyAt(request_.key + 1);
     return kind == Kind::kCount ? workload.KeyAt(workload.keys()) : std::string();
   }
@@ -241,7 +245,8 @@ Time Load::NextEvent() const {
 }
 
 void Load::OnDone(Slot& slot, const Reply& reply, Time now) {
-  const auto [kind, key] = slot.request();
+  const Kind kind = slot.request().kind;
+  const uint64_t key = slot.request().key;
   const bool tells_of_key = kind != Kind::kAdd && kind != Kind::kRange && kind != Kind::kCount;
   if (workload_.Has(Kind::kSwap) && tells_of_key && reply.status.ok()) RevisionOf(key) = reply.revision;
   if (phase_ == Phase::kPreload) {

@@ -60,11 +60,12 @@ struct LoadResult {
   std::array<Histogram, kKinds> latency;   // Of what succeeded; a modification counts as one.
   std::map<std::string, uint64_t> errors;  // By status code.
   std::string first_error;
-  Histogram refusals;       // how long attempts have taken that were refused for overload
-  uint64_t redirects = 0;   // answers that named another node, which was asked then
-  uint64_t not_found = 0;   // reads of a key that is not there
-  uint64_t swaps_lost = 0;  // swaps answered with another revision
-  Duration longest_gap{};   // without any success
+  Histogram refusals;           // how long attempts have taken that were refused for overload
+  uint64_t redirects = 0;       // answers that named another node, which was asked then
+  uint64_t not_found = 0;       // reads of a key that is not there
+  uint64_t swaps_lost = 0;      // swaps answered with another revision
+  uint64_t swaps_repeated = 0;  // the same within a modification, which went on
+  Duration longest_gap{};       // without any success
   std::vector<Second> seconds;
 
   Histogram All() const;

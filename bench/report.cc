@@ -81,6 +81,8 @@ void PrintTable(const Report& report, std::ostream& out) {
   }
   if (result.redirects > 0) out << "requests that were sent on to another leader: " << result.redirects << '\n';
   if (result.not_found > 0) out << "reads of a key that is not there: " << result.not_found << '\n';
+  if (result.swaps_repeated > 0)
+    out << "modifications that had to begin again: " << result.swaps_repeated << " times\n";
   if (result.swaps_lost > 0) out << "swaps that another write came before: " << result.swaps_lost << '\n';
   if (report.processes.empty()) return;
 
@@ -122,6 +124,7 @@ std::string ToJson(const Report& report) {
   if (result.refusals.count() > 0) json["refusals_us"] = LatencyJson(result.refusals);
   json["not_found"] = result.not_found;
   json["swaps_lost"] = result.swaps_lost;
+  json["swaps_repeated"] = result.swaps_repeated;
   json["processes"] = Json::array();
   for (const ProcessShare& process : report.processes) {
     json["processes"].push_back(

@@ -13,7 +13,7 @@
 #include "paxos/base/status.h"
 #include "paxos/base/time.h"
 
-namespace decree::rpc {
+namespace decree {
 struct ReadOptions;
 }
 
@@ -70,7 +70,7 @@ class Target {
 // Whether requests of this kind go to the leader.
 bool IsLed(const TargetOptions& options, Kind kind);
 
-std::unique_ptr<Target> MakeDecreeTarget(const TargetOptions& options, const rpc::ReadOptions& read);
+std::unique_ptr<Target> MakeDecreeTarget(const TargetOptions& options, const ReadOptions& read);
 std::unique_ptr<Target> MakeEtcdTarget(const TargetOptions& options);
 std::unique_ptr<Target> MakeEchoTarget(const TargetOptions& options);
 

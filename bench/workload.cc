@@ -19,13 +19,15 @@ struct NamedLoad {
   std::string_view name;
   std::string_view mix;
   Keys distribution;
+  bool ranges_vary = false;
 };
 
-// "mixed" and YCSB's core workloads; E needs scans.
+// "mixed" and YCSB's core workloads.
 constexpr NamedLoad kLoads[] = {
-    {"mixed", "put=50,get=50", Keys::kUniform},   {"ycsb-a", "put=50,get=50", Keys::kZipfian},
-    {"ycsb-b", "put=5,get=95", Keys::kZipfian},   {"ycsb-c", "get=100", Keys::kZipfian},
-    {"ycsb-d", "insert=5,get=95", Keys::kLatest}, {"ycsb-f", "modify=50,get=50", Keys::kZipfian},
+    {"mixed", "put=50,get=50", Keys::kUniform},     {"ycsb-a", "put=50,get=50", Keys::kZipfian},
+    {"ycsb-b", "put=5,get=95", Keys::kZipfian},     {"ycsb-c", "get=100", Keys::kZipfian},
+    {"ycsb-d", "insert=5,get=95", Keys::kLatest},   {"ycsb-e", "insert=5,range=95", Keys::kZipfian, true},
+    {"ycsb-f", "modify=50,get=50", Keys::kZipfian},
 };
 
 std::string KindsText() {
@@ -62,6 +64,7 @@ Status WorkloadOptions::SetLoad(std::string_view name) {
   for (const NamedLoad& load : kLoads) {
     if (load.name == name) {
       distribution = load.distribution;
+      ranges_vary = load.ranges_vary;
       return SetMix(load.mix);
     }
     known += ", ";
@@ -119,6 +122,7 @@ Workload::Request Workload::Next() {
     point -= options_.shares[i];
   }
   if (kind == Kind::kInsert) return {kind, keys_++};
+  if (kind == Kind::kRange && options_.ranges_vary) return {kind, NextKey(), random_.Between(1, kRangeKeys)};
   return {kind, NextKey()};
 }
 

@@ -18,10 +18,10 @@ enum class Kind {
   kGet,  // linearizable unless the options say otherwise, like ranges and counts
   kStaleGet,
   kSwap,    // compare-and-swap on the revision that was last seen of the key
-  kModify,  // a read, and a swap on what it saw
+  kModify,  // a read, and a swap on what it saw, again and again until no other write comes between
   kInsert,  // a put of a key that is new
   kAdd,     // adds 1 to a counter; counters have keys of their own
-  kRange,   // a read of `kRangeKeys` keys in a row
+  kRange,   // a read of keys in a row
   kTxn,     // compares a key's revision, which always holds, and puts that key and the next
   kCount,   // a count of the keys
 };
@@ -42,8 +42,10 @@ struct WorkloadOptions {
   uint64_t keys = 100'000;
   size_t key_bytes = 24;
   size_t value_bytes = 256;
+  // A range has from 1 to `kRangeKeys` keys, not always as many.
+  bool ranges_vary = false;
 
-  // put, get, stale-get, swap, modify, insert, add, range, txn, count, mixed, or ycsb-a, b, c, d, f.
+  // put, get, stale-get, swap, modify, insert, add, range, txn, count, mixed, or ycsb-a to ycsb-f.
   // kInvalidArgument: lists them.
   Status SetLoad(std::string_view name);
   // "put=50,get=50". kInvalidArgument: what is wrong, and what is allowed.
@@ -58,6 +60,7 @@ class Workload {
   struct Request {
     Kind kind;
     uint64_t key;
+    uint64_t range_keys = kRangeKeys;
   };
 
   // `options` are valid.

@@ -1,5 +1,5 @@
-# `cmake --install build` puts the programs, their manual, the unit, the example of all options and the protocol in place.
-include(GNUInstallDirs)
+# `cmake --install build` puts the programs, their manual, the unit and the example of all options in place, beside the
+# client library and the protocol.
 
 install(TARGETS decreed decree decree-bench)
 install(FILES decreed.example.toml DESTINATION ${CMAKE_INSTALL_DOCDIR})
@@ -10,8 +10,6 @@ foreach(program decree decreed decree-bench)
 endforeach()
 install(CODE "execute_process(COMMAND_ERROR_IS_FATAL ANY COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/man.sh
   ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/${CMAKE_INSTALL_MANDIR}/man1\")")
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/proto/decree DESTINATION ${CMAKE_INSTALL_DATADIR}/decree/proto
-        FILES_MATCHING PATTERN "*.proto")
 
 # The unit names the program where it is installed, which --prefix may decide only then.
 install(CODE "

@@ -12,9 +12,10 @@ packages=(
   libgoogle-perftools-dev
   libgtest-dev libgmock-dev libbenchmark-dev
 )
+for_tests=(systemd clang-format groff-base python3-grpcio python3-protobuf)  # of systemd, its systemd-analyze
 case ${1:-} in
-  --tests) packages+=(systemd clang-format groff-base) ;;  # of systemd, its systemd-analyze
-  --fuzz) packages+=(systemd clang-format groff-base clang libclang-rt-14-dev) ;;
+  --tests) packages+=("${for_tests[@]}") ;;
+  --fuzz) packages+=("${for_tests[@]}" clang libclang-rt-14-dev) ;;
 esac
 
 missing=()

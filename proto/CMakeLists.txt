@@ -1,38 +1,63 @@
 # Generated code lives in targets of its own, so that it is rebuilt only when a .proto changes.
 find_program(DECREE_GRPC_CPP_PLUGIN grpc_cpp_plugin REQUIRED)
-
-set(decree_protos decree/v1/admin.proto decree/v1/backup.proto decree/v1/echo.proto decree/v1/kv.proto decree/v1/log.proto
-                  decree/v1/peer.proto etcd/rpc.proto grpc/health/v1/health.proto
-                  grpc/reflection/v1alpha/reflection.proto)
 set(proto_out ${CMAKE_CURRENT_BINARY_DIR})
-set(message_sources)
-set(service_sources)
-foreach(proto IN LISTS decree_protos)
-  string(REGEX REPLACE "[.]proto$" "" stem ${proto})
-  add_custom_command(
-    OUTPUT ${proto_out}/${stem}.pb.cc ${proto_out}/${stem}.pb.h
-           ${proto_out}/${stem}.grpc.pb.cc ${proto_out}/${stem}.grpc.pb.h
-    COMMAND protobuf::protoc --proto_path=${CMAKE_CURRENT_SOURCE_DIR} --cpp_out=${proto_out}
-            --grpc_out=${proto_out} --plugin=protoc-gen-grpc=${DECREE_GRPC_CPP_PLUGIN} ${proto}
-    DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${proto}
-    WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}
-    VERBATIM)
-  list(APPEND message_sources ${proto_out}/${stem}.pb.cc)
-  list(APPEND service_sources ${proto_out}/${stem}.grpc.pb.cc)
-endforeach()
 
+# generate(STEM...): sets `messages` and `services` to the sources that protoc makes of these files.
+function(generate)
+  foreach(stem IN LISTS ARGN)
+    add_custom_command(
+      OUTPUT ${proto_out}/${stem}.pb.cc ${proto_out}/${stem}.pb.h
+             ${proto_out}/${stem}.grpc.pb.cc ${proto_out}/${stem}.grpc.pb.h
+      COMMAND protobuf::protoc --proto_path=${CMAKE_CURRENT_SOURCE_DIR} --cpp_out=${proto_out}
+              --grpc_out=${proto_out} --plugin=protoc-gen-grpc=${DECREE_GRPC_CPP_PLUGIN} ${stem}.proto
+      DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${stem}.proto
+      WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}
+      VERBATIM)
+  endforeach()
+  list(TRANSFORM ARGN REPLACE ".+" ${proto_out}/\\0.pb.cc OUTPUT_VARIABLE messages)
+  list(TRANSFORM ARGN REPLACE ".+" ${proto_out}/\\0.grpc.pb.cc OUTPUT_VARIABLE services)
+  return(PROPAGATE messages services)
+endfunction()
+
+# Nobody's bug but protoc's is in here, and with instruments or all debug info it takes long to build.
 if(DECREE_SANITIZE)
-  # Nobody's bug but protoc's is in here, and instrumented it takes long to build.
   add_compile_options(-O0 -fno-sanitize=all)
 endif()
+add_compile_options($<$<CONFIG:RelWithDebInfo>:-g1>)
 
-add_library(decree_proto STATIC ${message_sources})
+# ---- What clients need: objects, which go into the client library as well as into the two libraries below ----
+
+generate(decree/v1/admin decree/v1/kv)
+add_library(decree_api OBJECT ${messages})
+target_include_directories(decree_api SYSTEM PUBLIC ${proto_out})
+set_target_properties(decree_api PROPERTIES UNITY_BUILD OFF)  # each file names its tables alike
+target_compile_options(decree_api PRIVATE ${decree_relocatable})
+target_link_libraries(decree_api PUBLIC protobuf::libprotobuf)
+
+add_library(decree_api_services OBJECT ${services})
+target_compile_options(decree_api_services PRIVATE ${decree_relocatable})
+target_link_libraries(decree_api_services PUBLIC decree_api gRPC::grpc++)
+add_dependencies(decree_api_services decree_api)
+
+install(FILES ${proto_out}/decree/v1/admin.pb.h ${proto_out}/decree/v1/kv.pb.h
+        DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/decree/v1 COMPONENT client)
+install(DIRECTORY decree DESTINATION ${CMAKE_INSTALL_DATADIR}/decree/proto COMPONENT client
+        FILES_MATCHING PATTERN "*.proto")
+
+if(NOT DECREE_PROGRAMS)
+  return()
+endif()
+
+# ---- All of it ----
+
+generate(decree/v1/backup decree/v1/echo decree/v1/log decree/v1/peer etcd/rpc grpc/health/v1/health
+         grpc/reflection/v1alpha/reflection)
+add_library(decree_proto STATIC ${messages})
 add_library(decree::proto ALIAS decree_proto)
-target_include_directories(decree_proto SYSTEM PUBLIC ${proto_out})
-set_target_properties(decree_proto PROPERTIES UNITY_BUILD OFF)  # each file names its tables alike
-target_link_libraries(decree_proto PUBLIC protobuf::libprotobuf)
+set_target_properties(decree_proto PROPERTIES UNITY_BUILD OFF)
+target_link_libraries(decree_proto PUBLIC decree_api)
 
 # The services need gRPC's headers, which are slow to compile; only rpc/ links this one.
-add_library(decree_proto_services STATIC ${service_sources})
+add_library(decree_proto_services STATIC ${services})
 add_library(decree::proto_services ALIAS decree_proto_services)
-target_link_libraries(decree_proto_services PUBLIC decree_proto gRPC::grpc++)
+target_link_libraries(decree_proto_services PUBLIC decree_proto decree_api_services)

@@ -1,15 +1,14 @@
 # ---- What all rooms share ----
 
 add_library(decree_rpc_base STATIC
-  channel_arguments.cc
-  failure.cc
   printable.cc
   recent_problems.cc
+  $<TARGET_OBJECTS:decree_rpc_shared>
 )
 add_library(decree::rpc_base ALIAS decree_rpc_base)
 target_link_libraries(decree_rpc_base PUBLIC decree::paxos_base decree_proto gRPC::grpc++)
 
-add_library(decree_host_port STATIC host_port.cc)
+add_library(decree_host_port STATIC $<TARGET_OBJECTS:decree_host_port_object>)
 add_library(decree::host_port ALIAS decree_host_port)
 target_link_libraries(decree_host_port PUBLIC decree::paxos_base)
 
@@ -45,7 +44,6 @@ add_executable(decreed decreed_main.cc)
 # The last two replace functions of the system, and count only where a program names them itself.
 target_link_libraries(decreed PRIVATE decree::decreed decree::steady_waits decree_allocator)
 
-# ---- The client ----
+# ---- The command line; the client library is added at the top, because it can be built alone ----
 
-add_subdirectory(client)
 add_subdirectory(cli)

@@ -19,11 +19,17 @@ Failure MakeFailure(grpc::StatusCode code, std::string text, v1::ErrorDetail::Ou
 
 }  // namespace
 
+v1::ErrorDetail Failure::ToDetail() const {
+  v1::ErrorDetail sent = detail;
+  sent.set_transient(IsTransient(code, detail));
+  return sent;
+}
+
 v1::RequestError Failure::ToRequestError() const {
   v1::RequestError error;
   error.set_code(code);
   error.set_message(text);
-  *error.mutable_detail() = detail;
+  *error.mutable_detail() = ToDetail();
   return error;
 }
 
@@ -52,6 +58,13 @@ Failure AskAnother(std::string text) {
 
 Failure OutcomeUnknown(grpc::StatusCode code, std::string text) {
   return MakeFailure(code, std::move(text), v1::ErrorDetail::OUTCOME_UNKNOWN);
+}
+
+bool IsTransient(grpc::StatusCode code, const v1::ErrorDetail& detail) {
+  // Somebody has to make room, and should hear of it at once.
+  if (detail.reason() == v1::ErrorDetail::REASON_DISK_FULL) return false;
+  return code == grpc::StatusCode::UNAVAILABLE || code == grpc::StatusCode::DEADLINE_EXCEEDED ||
+         code == grpc::StatusCode::RESOURCE_EXHAUSTED;
 }
 
 void CutVerdict(std::string& text) {

@@ -22,6 +22,8 @@ struct Failure {
   v1::ErrorDetail detail;
 
   grpc::Status ToStatus() const { return grpc::Status(code, text); }
+  // The detail as it is sent, with what follows from the code.
+  v1::ErrorDetail ToDetail() const;
   // The failure as part of a message. A status number that is no valid code becomes UNKNOWN.
   v1::RequestError ToRequestError() const;
   static Failure FromRequestError(v1::RequestError error);
@@ -35,6 +37,9 @@ Failure Overloaded(std::string text);
 Failure AskAnother(std::string text);
 // The request may have been carried out, or may still be.
 Failure OutcomeUnknown(grpc::StatusCode code, std::string text);
+
+// What `ErrorDetail.transient` says, which nodes before version 0.7.0 do not set.
+bool IsTransient(grpc::StatusCode code, const v1::ErrorDetail& detail);
 
 // How the error text of a failed write ends, for either outcome.
 inline constexpr char kNotCarriedOut[] = "; the write was not carried out";

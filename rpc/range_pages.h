@@ -3,8 +3,8 @@
 
 #include <cstdint>
 
+#include "decree/page_keys.h"
 #include "decree/v1/kv.pb.h"
-#include "rpc/page_keys.h"
 
 namespace decree::rpc {
 

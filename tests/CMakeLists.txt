@@ -2,7 +2,7 @@ find_package(GTest CONFIG REQUIRED)
 include(GoogleTest)
 
 # The tests' own code is built for quick compilation; what they test is not.
-set(decree_test_options -O0)
+set(decree_test_options -O0 -g1)
 
 # decree_test(NAME name LABEL unit|sim|cluster|fuzz SOURCES a.cc ... LIBRARIES target ...)
 # One gtest program; every TEST in it becomes a ctest of its own.

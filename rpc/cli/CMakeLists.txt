@@ -22,6 +22,7 @@ add_library(decree_cli STATIC
   txn/statements.cc
   txn/txn.cc
   txn/words.cc
+  update.cc
   upgrade.cc
   writes.cc
 )
@@ -29,4 +30,4 @@ target_link_libraries(decree_cli PUBLIC decree::client decree::backup_files PRIV
 
 add_executable(decree decree_main.cc syntax/arguments.cc syntax/cluster_commands.cc syntax/file_commands.cc
   syntax/key_commands.cc)
-target_link_libraries(decree PRIVATE decree_cli decree::read_option)
+target_link_libraries(decree PRIVATE decree_cli decree::read_option decree::steady_waits)

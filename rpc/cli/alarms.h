@@ -1,8 +1,8 @@
 #pragma once
 // The commands `decree alarm ...`. What the alarms mean is in paxos/core/protocol/alarm.h.
 
+#include "decree/client.h"
 #include "rpc/cli/commands.h"
-#include "rpc/client/client.h"
 
 namespace decree::rpc::cli {
 

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "paxos/base/time.h"
 #include "rpc/backup/backup_file.h"
 #include "rpc/cli/json_output.h"
 #include "rpc/cli/progress.h"

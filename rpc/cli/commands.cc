@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <cstdio>
 #include <deque>
-#include <future>
 #include <iostream>
 #include <iterator>
 #include <memory>
@@ -15,6 +14,8 @@
 #include "rpc/cli/json_output.h"
 #include "rpc/cli/line_format.h"
 #include "rpc/cli/txn/results.h"
+#include "rpc/client/errors.h"
+#include "rpc/read_modes.h"
 
 namespace decree::rpc::cli {
 namespace {
@@ -23,14 +24,11 @@ using nlohmann::json;
 
 void Print(const json& object) { PrintJson(std::cout, object); }
 
-std::future<StatusOr<v1::GetResponse>> StartGet(Client& client, const std::string& key, const ReadOptions& read) {
-  auto promise = std::make_shared<std::promise<StatusOr<v1::GetResponse>>>();
+Future<v1::GetResponse> StartGet(Client& client, const std::string& key, const ReadOptions& read) {
   v1::GetRequest request;
   request.set_key(key);
   read.ApplyTo(request);
-  client.Get(std::move(request),
-             [promise](StatusOr<v1::GetResponse> response) { promise->set_value(std::move(response)); });
-  return promise->get_future();
+  return client.Async(std::move(request));
 }
 
 void PrintGet(const Output& output, const std::string& key, const v1::GetResponse& response, bool as_line) {
@@ -45,7 +43,7 @@ void PrintGet(const Output& output, const std::string& key, const v1::GetRespons
     }
     Print(object);
   } else if (!response.found()) {
-    std::cerr << "decree: no such key" << (as_line ? ": " + Escape(key) : "") << '\n';
+    std::cerr << "decree: no such key: " << Escape(key) << '\n';
   } else if (as_line) {
     std::cout << MakeLine(key, response.kv().value()) << '\n';
   } else {
@@ -127,7 +125,8 @@ int Fail(const Output& output, const Status& status) {
     json object{{"error", std::string(status.message())},
                 {"code", absl::StatusCodeToString(status.code())},
                 {"may_have_happened", MayHaveHappened(status)},
-                {"safe_to_retry", detail.safe_to_retry()}};
+                {"safe_to_retry", detail.safe_to_retry()},
+                {"transient", detail.transient()}};
     if (detail.leader() != 0) object["leader"] = detail.leader();
     if (detail.retry_after_ms() != 0) object["retry_after_ms"] = detail.retry_after_ms();
     if (detail.number() != 0) object["session"] = detail.session();
@@ -153,14 +152,14 @@ void PrintValue(const std::string& value) {
 
 int Get(Client& client, const Output& output, const std::vector<std::string>& keys, const ReadOptions& read) {
   constexpr size_t kInFlightMax = 256;
-  std::deque<std::future<StatusOr<v1::GetResponse>>> in_flight;
+  std::deque<Future<v1::GetResponse>> in_flight;
   int code = kDone;
   size_t started = 0;
   for (size_t next = 0; next < keys.size(); ++next) {
     for (; started < keys.size() && in_flight.size() < kInFlightMax; ++started) {
       in_flight.push_back(StartGet(client, keys[started], read));
     }
-    const StatusOr<v1::GetResponse> response = in_flight.front().get();
+    const StatusOr<v1::GetResponse> response = in_flight.front().Get();
     in_flight.pop_front();
     if (!response.ok()) return Fail(output, response.status());
     if (!response->found()) code = kNoSuchKey;

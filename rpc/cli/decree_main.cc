@@ -10,9 +10,11 @@
 #include <glog/logging.h>
 #include <CLI/CLI.hpp>
 
+#include "decree/client.h"
+#include "paxos/base/status.h"
+#include "paxos/base/time.h"
 #include "rpc/cli/commands.h"
 #include "rpc/cli/syntax/arguments.h"
-#include "rpc/client/client.h"
 #include "rpc/options/arguments.h"
 #include "rpc/options/checks.h"
 #include "rpc/options/layered_options.h"
@@ -67,9 +69,10 @@ int Main(int argc, char** argv) {
   options.endpoints = arguments.endpoints;
   options.timeout = arguments.timeout;
   options.prefer = PreferenceNamed(arguments.prefer);
+  options.read.monotonic = false;  // Each read is as --read says.
   options.sessions = arguments.has_session;
-  StatusOr<std::unique_ptr<Client>> client = Client::Create(std::move(options));
-  if (!client.ok()) return all.Refuse("--" + std::string(client.status().message()), std::cerr);
+  Result<std::unique_ptr<Client>> client = Client::Create(std::move(options));
+  if (!client.ok()) return all.Refuse("--" + client.status().message(), std::cerr);
   return arguments.run(**client);
 }
 

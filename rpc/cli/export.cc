@@ -1,18 +1,22 @@
 #include "rpc/cli/export.h"
 
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include <iostream>
 #include <memory>
 #include <optional>
 #include <utility>
 
+#include "decree/page_keys.h"
+#include "decree/range_reader.h"
 #include "kv/key_range.h"
 #include "rpc/backup/part_file.h"
 #include "rpc/cli/export_file.h"
 #include "rpc/cli/json_output.h"
 #include "rpc/cli/line_format.h"
 #include "rpc/cli/progress.h"
-#include "rpc/client/range_reader.h"
-#include "rpc/page_keys.h"
+#include "rpc/client/errors.h"
 
 namespace decree::rpc::cli {
 namespace {
@@ -28,9 +32,23 @@ StatusOr<v1::NodeStatusResponse> AnyNode(Client& client) {
   return error;
 }
 
+enum class Format {
+  kFile,   // with a first and a last line, by which `decree import` knows that it is whole
+  kLines,  // for another program, or a person
+  kJson,
+};
+
+Format FormatFor(const std::string& file, const Output& output) {
+  if (file != "-") return Format::kFile;
+  if (output.json) return Format::kJson;
+  struct stat out {};
+  return fstat(STDOUT_FILENO, &out) == 0 && S_ISREG(out.st_mode) ? Format::kFile : Format::kLines;
+}
+
 class Exporter {
  public:
-  Exporter(Client& client, const ExportRequest& request) : client_(client), request_(request) {
+  Exporter(Client& client, const ExportRequest& request, Format format)
+      : client_(client), request_(request), format_(format) {
     header_.prefix = request.prefix;
     range_.set_first(request.prefix);
     range_.set_end(kv::PrefixEnd(request.prefix));
@@ -112,15 +130,15 @@ class Exporter {
     if (!has_begun()) {
       header_.revision = page.revision();
       header_.store_epoch = page.header().store_epoch();
-      lines += HeaderLine(header_) + '\n';
+      if (format_ == Format::kFile) lines += HeaderLine(header_) + '\n';
     }
     bool is_exported = !std::exchange(last_line_, "").empty();
     for (const KeyView kv : PageKeys(page)) {
       if (std::exchange(is_exported, false)) continue;
-      lines += MakeLine(kv.key, kv.value) + '\n';
+      lines += (format_ == Format::kJson ? ToJson(kv).dump() : MakeLine(kv.key, kv.value)) + '\n';
       ++keys_;
     }
-    if (is_last) lines += EndLine(keys_) + '\n';
+    if (is_last && format_ == Format::kFile) lines += EndLine(keys_) + '\n';
     bytes_ += lines.size();
     progress_.Update(keys_, bytes_, is_last);
     return writer_->Write(lines);
@@ -128,6 +146,7 @@ class Exporter {
 
   Client& client_;
   const ExportRequest& request_;
+  const Format format_;
   v1::RangeRequest range_;  // that is still to be written
   ExportHeader header_;
   uint64_t keys_ = 0;
@@ -142,7 +161,7 @@ class Exporter {
 }  // namespace
 
 int Export(Client& client, const Output& output, const ExportRequest& request) {
-  Exporter exporter(client, request);
+  Exporter exporter(client, request, FormatFor(request.file, output));
   if (const Status status = exporter.Run(); !status.ok()) {
     // Others write faster than this reads.
     const bool is_too_late = exporter.has_begun() && absl::IsOutOfRange(status);

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <string>
 
+#include "decree/client.h"
 #include "rpc/cli/commands.h"
-#include "rpc/client/client.h"
 
 namespace decree::rpc::cli {
 

@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "decree/client.h"
 #include "rpc/cli/commands.h"
 #include "rpc/cli/node_answers.h"
-#include "rpc/client/client.h"
 
 namespace decree::rpc::cli {
 

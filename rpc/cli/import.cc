@@ -10,6 +10,7 @@
 #include "rpc/cli/json_output.h"
 #include "rpc/cli/line_format.h"
 #include "rpc/cli/progress.h"
+#include "rpc/client/errors.h"
 
 namespace decree::rpc::cli {
 namespace {
@@ -82,7 +83,7 @@ class Importer {
     v1::PutRequest request;
     request.set_key(std::move(key));
     request.set_value(std::move(value));
-    client_.Put(std::move(request), [this, write = std::move(write)](const StatusOr<v1::PutResponse>& response) {
+    client_.Start(std::move(request), [this, write = std::move(write)](const StatusOr<v1::PutResponse>& response) {
       flight_.Leave(write, response.status());
     });
     return true;

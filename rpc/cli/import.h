@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <istream>
 
+#include "decree/client.h"
 #include "rpc/cli/commands.h"
-#include "rpc/client/client.h"
 
 namespace decree::rpc::cli {
 

@@ -4,6 +4,7 @@
 #include "rpc/cli/commands.h"
 #include "rpc/cli/export_file.h"
 #include "rpc/cli/line_format.h"
+#include "rpc/client/errors.h"
 
 namespace decree::rpc::cli {
 namespace {

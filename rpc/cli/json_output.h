@@ -6,8 +6,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "decree/page_keys.h"
 #include "decree/v1/kv.pb.h"
-#include "rpc/page_keys.h"
 
 namespace decree::rpc::cli {
 

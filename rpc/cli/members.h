@@ -1,9 +1,9 @@
 #pragma once
 // The commands `decree member ...`. What they mean is in paxos/core/protocol/member_change.h.
 
+#include "decree/client.h"
 #include "decree/v1/admin.pb.h"
 #include "rpc/cli/commands.h"
-#include "rpc/client/client.h"
 
 namespace decree::rpc::cli {
 

@@ -1,7 +1,6 @@
 #include "rpc/cli/node_answers.h"
 
 #include <cstdint>
-#include <future>
 #include <map>
 #include <memory>
 #include <set>
@@ -18,15 +17,11 @@ std::string WhySilent(const NodeAnswer& answer) {
 
 std::vector<NodeAnswer> AskAll(Client& client) {
   const std::vector<std::string>& endpoints = client.options().endpoints;
-  std::vector<std::future<StatusOr<v1::NodeStatusResponse>>> pending;
-  for (size_t i = 0; i < endpoints.size(); ++i) {
-    auto promise = std::make_shared<std::promise<StatusOr<v1::NodeStatusResponse>>>();
-    pending.push_back(promise->get_future());
-    client.NodeStatus(i, [promise](StatusOr<v1::NodeStatusResponse> status) { promise->set_value(std::move(status)); });
-  }
+  std::vector<Future<v1::NodeStatusResponse>> pending;
+  for (size_t i = 0; i < endpoints.size(); ++i) pending.push_back(client.AsyncNodeStatus(i));
   std::vector<NodeAnswer> answers;
   for (size_t i = 0; i < endpoints.size(); ++i) {
-    answers.push_back({.endpoint = endpoints[i], .status = pending[i].get()});
+    answers.push_back({.endpoint = endpoints[i], .status = pending[i].Get()});
   }
   return answers;
 }

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "decree/client.h"
 #include "paxos/base/status.h"
-#include "rpc/client/client.h"
 
 namespace decree::rpc::cli {
 

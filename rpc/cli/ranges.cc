@@ -7,12 +7,13 @@
 #include <optional>
 #include <utility>
 
+#include "decree/range_reader.h"
 #include "kv/key_range.h"
 #include "rpc/cli/interruption.h"
 #include "rpc/cli/json_output.h"
 #include "rpc/cli/line_format.h"
 #include "rpc/cli/progress.h"
-#include "rpc/client/range_reader.h"
+#include "rpc/client/errors.h"
 #include "rpc/range_pages.h"
 
 namespace decree::rpc::cli {

@@ -1,8 +1,8 @@
 #pragma once
 // The commands of `decree` that concern ranges of keys.
 
+#include "decree/client.h"
 #include "rpc/cli/commands.h"
-#include "rpc/client/client.h"
 
 namespace decree::rpc::cli {
 

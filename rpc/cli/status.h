@@ -3,9 +3,9 @@
 
 #include <optional>
 
+#include "decree/client.h"
 #include "paxos/base/time.h"
 #include "rpc/cli/commands.h"
-#include "rpc/client/client.h"
 
 namespace decree::rpc::cli {
 

@@ -1,9 +1,9 @@
 #pragma once
 // The command `decree upgrade finish`. What it means is in paxos/core/protocol/feature_level.h.
 
+#include "decree/client.h"
 #include "decree/v1/admin.pb.h"
 #include "rpc/cli/commands.h"
-#include "rpc/client/client.h"
 
 namespace decree::rpc::cli {
 

@@ -70,11 +70,11 @@ int DeleteOne(Client& client, const Output& output, const v1::DeleteRequest& req
   const std::string key = Escape(request.key());
   if (output.json || response->deleted()) {
     json fields{{"deleted", response->deleted()}};
-    if (is_named) SetBytes(fields, "key", request.key());
+    SetBytes(fields, "key", request.key());
     PrintWritten(output, *response, std::move(fields),
                  StrCat("deleted ", is_named ? key + " " : "", "at revision ", response->header().revision()));
   } else {
-    std::cerr << "decree: no such key" << (is_named ? ": " + key : "") << '\n';
+    std::cerr << "decree: no such key: " << key << '\n';
   }
   return response->deleted() ? kDone : kNoSuchKey;
 }
@@ -95,7 +95,10 @@ int Write(Client& client, const Output& output, v1::PutIfAbsentRequest request) 
 }
 
 int Write(Client& client, const Output& output, v1::CompareAndSwapRequest request) {
-  const StatusOr<v1::CompareAndSwapResponse> response = client.CompareAndSwap(std::move(request));
+  return PrintSwap(output, client.CompareAndSwap(std::move(request)));
+}
+
+int PrintSwap(const Output& output, const StatusOr<v1::CompareAndSwapResponse>& response) {
   if (!response.ok()) return Fail(output, response.status());
   json fields{{"swapped", response->swapped()}};
   if (response->swapped()) fields["version"] = response->version();

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "decree/client.h"
 #include "rpc/cli/commands.h"
-#include "rpc/client/client.h"
 
 namespace decree::rpc::cli {
 
@@ -20,5 +20,8 @@ int Write(Client& client, const Output& output, v1::AppendRequest request);
 // Makes the request for each of the keys. Goes on where there is no such key, and ends with kNoSuchKey then.
 int Delete(Client& client, const Output& output, v1::DeleteRequest request, const std::vector<std::string>& keys);
 int DeleteIfAsExpected(Client& client, const Output& output, v1::CompareAndDeleteRequest request, bool tells_previous);
+
+// Returns the exit code.
+int PrintSwap(const Output& output, const StatusOr<v1::CompareAndSwapResponse>& response);
 
 }  // namespace decree::rpc::cli

@@ -1,21 +1,64 @@
-# The client library. Its public header is rpc/client/client.h.
+# The client library. Its public headers are in rpc/include. It is one archive, and needs nothing else of ours.
+
+# What it shares with the server.
+add_library(decree_rpc_shared OBJECT ../channel_arguments.cc ../failure.cc)
+target_link_libraries(decree_rpc_shared PRIVATE decree_warnings decree_api absl::status gRPC::grpc++)
+add_dependencies(decree_rpc_shared decree_api)
+add_library(decree_host_port_object OBJECT ../host_port.cc)
+target_link_libraries(decree_host_port_object PRIVATE decree_warnings absl::strings)
+
+set(parts decree_api decree_api_services decree_rpc_shared decree_host_port_object)
+list(TRANSFORM parts REPLACE ".+" "$<TARGET_OBJECTS:\\0>" OUTPUT_VARIABLE objects)
 add_library(decree_client STATIC
-  attempt_error.cc
+  blocking_calls.cc
   client.cc
-  client_core.cc
-  client_core_reads.cc
-  client_core_sessions.cc
-  client_loop.cc
   consistency.cc
-  distances.cc
-  endpoints.cc
-  pipeline.cc
+  errors.cc
+  future.cc
+  options.cc
   range_reader.cc
-  retry_budget.cc
+
+  core/attempt_error.cc
+  core/client_core.cc
+  core/client_core_hedges.cc
+  core/client_core_life.cc
+  core/client_core_reads.cc
+  core/client_core_sessions.cc
+  core/client_loop.cc
+  core/pipeline.cc
+  core/process_state.cc
+
+  policy/distances.cc
+  policy/endpoints.cc
+  policy/retry_budget.cc
+
+  ${objects}
 )
 add_library(decree::client ALIAS decree_client)
+set_target_properties(decree_client PROPERTIES EXPORT_NAME client)
+foreach(target decree_client decree_rpc_shared decree_host_port_object)
+  target_compile_options(${target} PRIVATE ${decree_relocatable})
+endforeach()
+target_compile_features(decree_client PUBLIC cxx_std_20)
+target_include_directories(decree_client PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/rpc/include>)
+target_include_directories(decree_client SYSTEM PUBLIC $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/proto>)
 target_link_libraries(decree_client
-  PUBLIC decree::paxos_base decree_proto
-  PRIVATE decree::host_port decree::rpc_loop decree_proto_services gRPC::grpc++ absl::cord)
-# Into each program that has a client.
-target_sources(decree_client INTERFACE $<TARGET_OBJECTS:decree_steady_waits>)
+  PUBLIC absl::status absl::statusor protobuf::libprotobuf
+  PRIVATE $<BUILD_INTERFACE:decree_warnings> absl::cord absl::strings gRPC::grpc++ Threads::Threads)
+
+# ---- For find_package(decree) and pkg-config ----
+
+set(package_directory ${CMAKE_INSTALL_LIBDIR}/cmake/decree)
+install(TARGETS decree_client EXPORT decree-targets COMPONENT client INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
+install(DIRECTORY ../include/decree DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT client)
+install(EXPORT decree-targets NAMESPACE decree:: DESTINATION ${package_directory} COMPONENT client)
+
+include(CMakePackageConfigHelpers)
+write_basic_package_version_file(decree-config-version.cmake COMPATIBILITY SameMinorVersion)
+install(FILES package/decree-config.cmake ${CMAKE_CURRENT_BINARY_DIR}/decree-config-version.cmake
+        DESTINATION ${package_directory} COMPONENT client)
+
+# Its paths are relative to itself, because --prefix may decide only later where it is put.
+file(RELATIVE_PATH includes_from_pc ${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig ${CMAKE_INSTALL_FULL_INCLUDEDIR})
+configure_file(package/decree.pc.in decree.pc @ONLY)
+install(FILES ${CMAKE_CURRENT_BINARY_DIR}/decree.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT client)

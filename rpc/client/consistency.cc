@@ -1,28 +1,30 @@
-#include "rpc/client/consistency.h"
+#include "decree/consistency.h"
 
 #include <algorithm>
 
-#include "rpc/read_options.h"
+#include "rpc/read_modes.h"
 #include "rpc/read_token.h"
 
-namespace decree::rpc {
+namespace decree {
+
+using rpc::ReadToken;
 
 void Consistency::Observe(const v1::ResponseHeader& header) {
-  if (!header.token().empty()) return Observe(header.token()).IgnoreError();  // The next read tells.
+  if (!header.token().empty()) return static_cast<void>(Observe(header.token()));  // The next read tells.
   const std::lock_guard lock(mutex_);
   revision_ = std::max(revision_, header.revision());
 }
 
-Status Consistency::Observe(std::string_view token) {
+CallStatus Consistency::Observe(std::string_view token) {
   const std::optional<ReadToken> seen = ReadToken::Decode(token);
-  if (!seen.has_value()) return absl::InvalidArgumentError("the token is malformed");
+  if (!seen.has_value()) return CallStatus(absl::InvalidArgumentError("the token is malformed"));
   const std::lock_guard lock(mutex_);
   if (cluster_.value_or(seen->cluster) != seen->cluster) {
-    return absl::FailedPreconditionError("the token is of another cluster than those before it");
+    return CallStatus(absl::FailedPreconditionError("the token is of another cluster than those before it"));
   }
   cluster_ = seen->cluster;
   revision_ = std::max(revision_, seen->revision);
-  return OkStatus();
+  return {};
 }
 
 std::string Consistency::token() const {
@@ -43,7 +45,7 @@ v1::ReadMode Consistency::Strengthen(v1::ReadMode mode, v1::Freshness& freshness
   if (!cluster_.has_value()) {
     freshness.clear_staleness_max_us();
     freshness.clear_or_linearizable();
-    return IsLocal(mode) ? v1::READ_MODE_LINEARIZABLE : mode;
+    return rpc::IsLocal(mode) ? v1::READ_MODE_LINEARIZABLE : mode;
   }
   // A token of the caller's that is malformed or foreign stays, so that the read is refused.
   const std::optional<ReadToken> own = ReadToken::Decode(freshness.at_least());
@@ -53,4 +55,4 @@ v1::ReadMode Consistency::Strengthen(v1::ReadMode mode, v1::Freshness& freshness
   return mode == v1::READ_MODE_STALE ? v1::READ_MODE_AT_LEAST : mode;
 }
 
-}  // namespace decree::rpc
+}  // namespace decree

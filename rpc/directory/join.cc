@@ -7,7 +7,9 @@
 #include <optional>
 #include <utility>
 
-#include "rpc/client/client.h"
+#include "decree/client.h"
+#include "paxos/base/status.h"
+#include "paxos/base/time.h"
 #include "rpc/directory/data_directory.h"
 
 namespace decree::rpc {

@@ -4,8 +4,10 @@
 #include <memory>
 #include <vector>
 
+#include "decree/client.h"
 #include "kv/store/store_home.h"
-#include "rpc/client/client.h"
+#include "paxos/base/status.h"
+#include "paxos/base/time.h"
 #include "rpc/directory/data_directory.h"
 
 namespace decree::rpc {

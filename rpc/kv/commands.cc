@@ -175,7 +175,7 @@ v1::Command MakeCommand(v1::TxnRequest& request) {
   // Clearing it would keep its memory.
   v1::TxnRequest rest;
   rest.set_allocated_header(request.release_header());
-  rest.set_read(request.read());
+  if (request.has_read()) rest.set_read(request.read());
   rest.set_allocated_freshness(request.release_freshness());
   request.Swap(&rest);
   return command;
@@ -245,6 +245,9 @@ Status CheckReadMode(v1::ReadMode read, const v1::Freshness& freshness) {
   }
   if (read != v1::READ_MODE_BOUNDED && (freshness.staleness_max_us() != 0 || freshness.or_linearizable())) {
     return absl::InvalidArgumentError("only a bounded read has staleness_max_us or or_linearizable");
+  }
+  if (read != v1::READ_MODE_AT_LEAST && freshness.wait_max_us() != 0) {
+    return absl::InvalidArgumentError("only an at-least read has wait_max_us");
   }
   if (freshness.at_least().empty()) {
     if (read != v1::READ_MODE_AT_LEAST) return OkStatus();

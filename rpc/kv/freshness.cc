@@ -1,7 +1,7 @@
 #include "rpc/kv/freshness.h"
 
 #include "paxos/base/planted_bug.h"
-#include "rpc/read_options.h"
+#include "rpc/read_modes.h"
 
 namespace decree::rpc {
 

@@ -6,7 +6,7 @@
 
 #include <glog/logging.h>
 
-#include "rpc/read_options.h"
+#include "rpc/read_modes.h"
 #include "rpc/read_token.h"
 
 namespace decree::rpc {
@@ -27,6 +27,10 @@ ReadRequest ReadRequest::Of(v1::ReadMode mode, const v1::Freshness& freshness, b
   ReadRequest request{.demand = {.mode = mode, .staleness_max = bound, .or_linearizable = freshness.or_linearizable()},
                       .may_ask = may_ask,
                       .time_left = time_left};
+  if (freshness.wait_max_us() != 0) {
+    const std::chrono::microseconds wait(std::min(freshness.wait_max_us(), kForEverUs));
+    request.time_left = std::min<Duration>(time_left, wait);
+  }
   if (freshness.at_least().empty()) return request;
   const ReadToken token = ReadToken::Decode(freshness.at_least()).value();
   request.demand.revision = token.revision;

@@ -10,7 +10,7 @@
 #include "rpc/kv/answers.h"
 #include "rpc/loop/caller_address.h"
 #include "rpc/range_pages.h"
-#include "rpc/read_options.h"
+#include "rpc/read_modes.h"
 
 namespace decree::rpc {
 namespace {

@@ -178,7 +178,7 @@ void ServerCall::End(const grpc::Status& status) {
 }
 
 void ServerCall::Fail(const Failure& failure) {
-  context_.AddTrailingMetadata(kErrorDetailKey, failure.detail.SerializeAsString());
+  context_.AddTrailingMetadata(kErrorDetailKey, failure.ToDetail().SerializeAsString());
   End(failure.ToStatus());
 }
 

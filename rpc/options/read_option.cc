@@ -5,6 +5,7 @@
 
 #include "paxos/base/status.h"
 #include "rpc/options/units.h"
+#include "rpc/read_modes.h"
 #include "rpc/read_token.h"
 
 namespace decree::rpc {

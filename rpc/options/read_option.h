@@ -3,7 +3,7 @@
 
 #include <CLI/CLI.hpp>
 
-#include "rpc/read_options.h"
+#include "decree/read_options.h"
 
 namespace decree::rpc {
 

@@ -8,6 +8,7 @@ add_executable(cluster_test
   hand_over_test.cc
   identity_test.cc
   lease_test.cc
+  library_test.cc
   log_test.cc
   members_test.cc
   operations_test.cc
@@ -62,6 +63,7 @@ add_executable(decree-soak
   support/process_cluster.cc
 )
 target_link_libraries(decree-soak PRIVATE decree::client decree::options decree_test_support decree_warnings)
+target_compile_options(decree-soak PRIVATE ${decree_test_options})
 add_dependencies(decree-soak decreed decree)
 add_test(NAME cluster/soak COMMAND decree-soak --minutes 1)
 set_tests_properties(cluster/soak PROPERTIES LABELS cluster TIMEOUT 400 RUN_SERIAL TRUE
@@ -81,6 +83,7 @@ add_script(completion 60)
 add_script(data_directory 60)
 add_script(deploy 60)
 add_script(distance 90 RUN_SERIAL TRUE)
+add_script(examples 300 RUN_SERIAL TRUE)
 add_script(full_disk 180 RUN_SERIAL TRUE SKIP_RETURN_CODE 77)
 add_script(members 120 RUN_SERIAL TRUE)
 add_script(moved_names 60 SKIP_RETURN_CODE 77)

@@ -40,13 +40,13 @@ class SmallPuts {
       v1::PutRequest put;
       put.set_key(StrCat("small", i % 100));
       put.set_value("v");
-      client_->Put(put, [](const auto&) {});
+      client_->Start(put, [](const auto&) {});
       next += std::chrono::microseconds(3333);
       std::this_thread::sleep_until(next);
     }
   }
 
-  const std::unique_ptr<rpc::Client> client_;
+  const std::unique_ptr<Client> client_;
   std::atomic<bool> stops_{false};
   std::thread thread_;
 };
@@ -88,7 +88,7 @@ class CatchUpTest : public testing::TestWithParam<uint64_t> {
     return WaitFor([&] { return AppliedAtThatNode() >= wanted; }, limit);
   }
   // A write goes through while that node is in the midst of catching up.
-  void ExpectNextWriteMeanwhile(rpc::Client& client, double seconds_max) const {
+  void ExpectNextWriteMeanwhile(Client& client, double seconds_max) const {
     const auto start = steady_clock::now();
     const auto put = client.Put("next", "v");
     const double seconds = SecondsSince(start);

@@ -9,6 +9,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "rpc/client/errors.h"
 #include "tests/process/support/load.h"
 #include "tests/process/support/process_cluster.h"
 #include "tests/support/linearizability.h"
@@ -47,7 +48,7 @@ TEST(ClusterTest, AnyNodeTakesAnyRequest) {
       EXPECT_EQ(get->header().node(), reader) << "a follower serves from its own store";
       EXPECT_EQ(get->read(), v1::READ_MODE_LINEARIZABLE);
     }
-    const auto stale = client->Get(key, v1::READ_MODE_STALE);
+    const auto stale = client->Get(key, ReadOptions::Any());
     ASSERT_TRUE(stale.ok()) << stale.status();
     EXPECT_EQ(stale->read(), v1::READ_MODE_STALE);
     const auto del = client->Delete(key);
@@ -68,7 +69,7 @@ TEST(ClusterTest, MoreWritesThanAreForwardedAtOnceAllEnd) {
   for (int i = 0; i < kPuts; ++i) {
     v1::PutRequest put;
     put.set_key(StrCat("key", i));
-    client->Put(put, [&](const auto& result) {
+    client->Start(put, [&](const auto& result) {
       if (!result.ok()) ++failed;
       ++done;
     });
@@ -84,7 +85,7 @@ TEST(ClusterTest, LimitsAreNamedAtTheDoor) {
   EXPECT_TRUE(client->Put(std::string(4096, '\0'), std::string(1 << 20, '\0')).ok());
   const auto key = client->Put(std::string(4097, 'k'), "");
   EXPECT_TRUE(absl::IsInvalidArgument(key.status())) << key.status();
-  EXPECT_THAT(key.status().ToString(), HasSubstr("4097 bytes; the limit is 4096"));
+  EXPECT_THAT(key.status().message(), HasSubstr("4097 bytes; the limit is 4096"));
   const auto value = client->Put("k", std::string((1 << 20) + 1, 'v'));
   EXPECT_TRUE(absl::IsInvalidArgument(value.status())) << value.status();
   EXPECT_FALSE(client->Get("").ok());
@@ -188,7 +189,7 @@ TEST(ClusterTest, FiveNodesWithTwoDeadServeAndThreeDeadRefuse) {
   const auto put = client->Put("k", "3");
   EXPECT_FALSE(put.ok()) << "two of five have acknowledged a write";
   EXPECT_FALSE(client->Get("k").ok()) << "two of five have served a linearizable read";
-  const auto stale = client->Get("k", v1::READ_MODE_STALE);
+  const auto stale = client->Get("k", ReadOptions::Any());
   ASSERT_TRUE(stale.ok()) << stale.status();
   EXPECT_TRUE(stale->found());
 

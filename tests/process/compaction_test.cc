@@ -24,7 +24,7 @@ uint64_t BytesIn(const std::string& directory) {
 
 class CompactionTest : public testing::Test {
  protected:
-  static void Overwrite(const ProcessCluster& cluster, rpc::Client& client, int count) {
+  static void Overwrite(const ProcessCluster& cluster, Client& client, int count) {
     for (int i = 0; i < count; ++i) {
       ASSERT_TRUE(client.Put(StrCat("k", i % 5), std::string(200'000, static_cast<char>('a' + i % 26))).ok());
     }
@@ -54,7 +54,7 @@ TEST_F(CompactionTest, WhatIsOldGoesByItself) {
     old.set_read(read);
     const auto refused = client->Range(old);
     EXPECT_TRUE(absl::IsOutOfRange(refused.status()));
-    EXPECT_THAT(refused.status().ToString(), HasSubstr("revision 100 was compacted; the oldest that can be read is"));
+    EXPECT_THAT(refused.status().message(), HasSubstr("revision 100 was compacted; the oldest that can be read is"));
   }
   EXPECT_EQ(client->Get("k4")->kv().version(), 80u);
   EXPECT_TRUE(cluster.AwaitAgreement());

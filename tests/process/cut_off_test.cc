@@ -15,6 +15,7 @@
 #include <grpcpp/create_channel.h>
 
 #include "decree/v1/kv.grpc.pb.h"
+#include "rpc/client/errors.h"
 #include "tests/process/support/process_cluster.h"
 
 namespace decree::process {
@@ -54,10 +55,10 @@ class Requests {
       v1::PutRequest put;
       put.set_key(StrCat("key", i % 100));
       put.set_value("v");
-      client_->Put(put, Note<v1::PutResponse>());
+      client_->Start(put, Note<v1::PutResponse>());
       v1::GetRequest get;
       get.set_key(StrCat("key", i % 100));
-      client_->Get(get, Note<v1::GetResponse>());
+      client_->Start(get, Note<v1::GetResponse>());
       std::this_thread::sleep_for(std::chrono::milliseconds(5));
     }
   }
@@ -65,7 +66,7 @@ class Requests {
   std::vector<std::string> failures_;
   std::atomic<int> pending_{0};
   std::atomic<bool> stops_{false};
-  const std::unique_ptr<rpc::Client> client_;
+  const std::unique_ptr<Client> client_;
   std::thread thread_;
 };
 
@@ -145,7 +146,7 @@ TEST_F(IsolatedNodeTest, AsTheFirstEndpointItCostsLittle) {
   for (int i = 0; i < 10; ++i) {
     // A client for one request, as a command has it.
     const auto start = steady_clock::now();
-    const auto client = rpc::Client::Create({.endpoints = endpoints});
+    const auto client = Client::Create({.endpoints = endpoints});
     ASSERT_TRUE(client.ok());
     const auto put = (*client)->Put("key", "v");
     EXPECT_TRUE(put.ok()) << put.status();
@@ -161,17 +162,17 @@ TEST_F(IsolatedNodeTest, TellsAtOnceToAskAnother) {
   IsolateAFollower();
   // A request without the library, which would try again.
   const auto client =
-      rpc::Client::Create({.endpoints = {cluster_.Endpoint(AnyFollower())}, .timeout = Seconds(2), .sessions = false});
+      Client::Create({.endpoints = {cluster_.Endpoint(AnyFollower())}, .timeout = Seconds(2), .sessions = false});
   ASSERT_TRUE(client.ok());
   const auto put = (*client)->Put("key", "v");
   ASSERT_FALSE(put.ok());
   EXPECT_FALSE(rpc::MayHaveHappened(put.status())) << put.status();
   EXPECT_EQ(rpc::ErrorDetailOf(put.status()).reason(), v1::ErrorDetail::REASON_ASK_ANOTHER) << put.status();
-  EXPECT_THAT(put.status().ToString(), HasSubstr("hears no quorum of the cluster; ask another node"));
-  EXPECT_THAT(put.status().ToString(), HasSubstr("attempts)")) << "each was answered at once";
+  EXPECT_THAT(put.status().message(), HasSubstr("hears no quorum of the cluster; ask another node"));
+  EXPECT_THAT(put.status().message(), HasSubstr("attempts)")) << "each was answered at once";
   const auto get = (*client)->Get("key");
-  EXPECT_THAT(get.status().ToString(), HasSubstr("a stale read would be"));
-  EXPECT_TRUE((*client)->Get("key", v1::READ_MODE_STALE).ok());
+  EXPECT_THAT(get.status().message(), HasSubstr("a stale read would be"));
+  EXPECT_TRUE((*client)->Get("key", ReadOptions::Any()).ok());
   // And is of use again as soon as it hears the others.
   cluster_.Heal();
   EXPECT_TRUE(WaitFor([&] { return (*client)->Put("key", "v").ok(); }));
@@ -198,7 +199,7 @@ TEST_F(IsolatedNodeTest, OneThatHearsAQuorumAndNoLeaderHoldsARequestForAWhile) {
 }
 
 TEST_F(IsolatedNodeTest, AWriteInFlightIsToldToBeUnknown) {
-  auto raw = rpc::Client::Create({.endpoints = {cluster_.Endpoint(leader_)}, .sessions = false});
+  auto raw = Client::Create({.endpoints = {cluster_.Endpoint(leader_)}, .sessions = false});
   ASSERT_TRUE(raw.ok());
   ASSERT_TRUE((*raw)->Put("key", "v").ok());
   cluster_.Isolate(leader_);
@@ -206,7 +207,7 @@ TEST_F(IsolatedNodeTest, AWriteInFlightIsToldToBeUnknown) {
   const auto put = (*raw)->Put("key", "w");
   ASSERT_FALSE(put.ok());
   EXPECT_TRUE(rpc::MayHaveHappened(put.status())) << put.status();
-  EXPECT_THAT(put.status().ToString(), HasSubstr("leads no more"));
+  EXPECT_THAT(put.status().message(), HasSubstr("leads no more"));
   EXPECT_LT(SecondsSince(start), 3) << "not only at its deadline";
 }
 
@@ -217,7 +218,7 @@ TEST_F(IsolatedNodeTest, OneThatIsLeftOfThreeSaysSo) {
   }
   const auto client = cluster_.NewClientOf(left, Seconds(3));
   const auto put = client->Put("key", "v");
-  EXPECT_THAT(put.status().ToString(), HasSubstr("hears no quorum of the cluster"));
+  EXPECT_THAT(put.status().message(), HasSubstr("hears no quorum of the cluster"));
   for (uint32_t node = 1; node <= 3; ++node) {
     if (node != left) cluster_.Start(node);
   }

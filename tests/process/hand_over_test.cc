@@ -131,7 +131,7 @@ TEST(HandOverTest, OnDemandToWhomIsNamedOrWhoeverIsMostAdvanced) {
   EXPECT_LT(steady_clock::now() - started, kElectionTimeout / 2);
 
   const auto stranger = client->TransferLeadership(9);
-  EXPECT_THAT(stranger.status().ToString(), HasSubstr("n9 is no voting member"));
+  EXPECT_THAT(stranger.status().message(), HasSubstr("n9 is no voting member"));
   const auto itself = client->TransferLeadership(any->leader());
   ASSERT_TRUE(itself.ok()) << itself.status();
   EXPECT_EQ(itself->leader(), any->leader());

@@ -78,7 +78,7 @@ TEST_F(IdentityTest, AWipedNodeUnderItsOldId) {
   EXPECT_EQ(wiped.ballot_round(), 0u);
   // It has nothing, and does not say that nothing is there.
   const auto stale = cluster_.NewClientOf(3, Seconds(1))->Get("k", v1::READ_MODE_STALE);
-  EXPECT_THAT(stale.status().ToString(), HasSubstr("serves nothing: "));
+  EXPECT_THAT(stale.status().message(), HasSubstr("serves nothing: "));
 
   // The disk is found again: that is the member.
   cluster_.Kill(3);
@@ -159,7 +159,7 @@ TEST(FirstMeetingTest, AClusterBeginsWhenItsLastMemberIsThere) {
   // The last attempt may end by the client's own clock, and then says nothing.
   std::string refusal;
   EXPECT_TRUE(WaitFor([&] {
-    refusal = cluster.NewClientOf(1, Seconds(1))->Put("k", "v").status().ToString();
+    refusal = cluster.NewClientOf(1, Seconds(1))->Put("k", "v").status().message();
     return refusal.find("n3 has not been heard yet") != std::string::npos;
   })) << refusal;
   cluster.Start(3);

@@ -47,7 +47,7 @@ class Writer {
   }
 
  private:
-  const std::unique_ptr<rpc::Client> client_;
+  const std::unique_ptr<Client> client_;
   const steady_clock::time_point started_ = steady_clock::now();
   Duration took_ = Duration::zero();
   std::atomic<bool> is_done_{false};
@@ -66,7 +66,7 @@ TEST(LeaseTest, StatusTellsHowReadsWereServed) {
   for (int i = 0; i < 20; ++i) {
     EXPECT_EQ(at_leader->Get("k")->kv().value(), "v");
     EXPECT_EQ(at_follower->Get("k")->kv().value(), "v");
-    EXPECT_TRUE(at_follower->Get("k", v1::READ_MODE_STALE).ok());
+    EXPECT_TRUE(at_follower->Get("k", ReadOptions::Any()).ok());
   }
   const v1::NodeStatusResponse status = cluster.StatusOf(leader);
   EXPECT_GE(status.reads_under_lease(), 15u) << "a lease may lapse on a busy machine, now and then";

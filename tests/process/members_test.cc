@@ -8,7 +8,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "rpc/client/client.h"
+#include "decree/client.h"
 #include "tests/process/support/clients.h"
 #include "tests/process/support/process_cluster.h"
 
@@ -55,7 +55,7 @@ class MembersTest : public testing::Test {
   }
 
   ProcessCluster cluster_{3};
-  std::unique_ptr<rpc::Client> observer_;
+  std::unique_ptr<Client> observer_;
   std::unique_ptr<Clients> clients_;
 };
 

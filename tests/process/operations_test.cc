@@ -9,6 +9,7 @@
 #include <gtest/gtest.h>
 
 #include "decree/v1/kv.grpc.pb.h"
+#include "rpc/client/errors.h"
 #include "tests/process/support/process_cluster.h"
 #include "tests/support/from_text.h"
 
@@ -25,7 +26,7 @@ TEST(OperationsTest, EachSeatIsSoldOnceThoughTheLeaderDies) {
   ASSERT_TRUE(client->Put("opens", "the session").ok());
   // So that it dies with requests that the others have, and that are not answered.
   for (uint32_t node = 1; node <= 3; ++node) cluster.DelaySyncs(node, Milliseconds(200));
-  for (auto& answer : answers) client->Add(add, [&answer](auto response) { answer.set_value(std::move(response)); });
+  for (auto& answer : answers) client->Start(add, [&answer](auto response) { answer.set_value(std::move(response)); });
   std::this_thread::sleep_for(Milliseconds(100));
   cluster.Kill(leader);
   for (uint32_t node = 1; node <= 3; ++node) cluster.DelaySyncs(node, Duration::zero());

@@ -8,6 +8,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "rpc/client/errors.h"
 #include "tests/process/support/process_cluster.h"
 #include "tests/process/support/raw_pipeline.h"
 
@@ -131,7 +132,7 @@ TEST(PipelineTest, RequestTooLargeForAnyMessageHarmsNoOther) {
   std::promise<Status> small;
   v1::PutRequest request;
   request.set_key("small");
-  client->Put(request, [&small](const auto& put) { small.set_value(put.status()); });
+  client->Start(request, [&small](const auto& put) { small.set_value(put.status()); });
   for (const size_t mebibytes : {3, 20}) {
     const auto put = client->Put("large", std::string(mebibytes * kMiB, 'x'));
     EXPECT_FALSE(put.ok());

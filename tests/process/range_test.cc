@@ -8,7 +8,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "rpc/client/range_reader.h"
+#include "decree/range_reader.h"
 #include "tests/process/support/process_cluster.h"
 
 namespace decree::process {
@@ -93,8 +93,7 @@ TEST(RangeTest, WrongRequestsAreRefused) {
   request.set_revision(1000);
   auto answer = client->Range(request);
   EXPECT_EQ(answer.status().code(), absl::StatusCode::kOutOfRange) << answer.status();
-  request.set_read(v1::READ_MODE_STALE);
-  answer = client->Range(request);
+  answer = client->Range(request, {.read = ReadOptions::Any()});
   EXPECT_EQ(answer.status().code(), absl::StatusCode::kUnavailable) << answer.status();
   EXPECT_THAT(std::string(answer.status().message()), testing::HasSubstr("this node may be behind"));
   request = AllKeys(v1::READ_MODE_LINEARIZABLE);
@@ -108,7 +107,7 @@ TEST(RangeTest, WrongRequestsAreRefused) {
 }
 
 // Reads more pages in reverse than gRPC's buffers hold, and lets something happen after the second.
-void ExpectAllPagesDespite(const std::function<void(ProcessCluster&, rpc::Client&, uint32_t streaming)>& trouble) {
+void ExpectAllPagesDespite(const std::function<void(ProcessCluster&, Client&, uint32_t streaming)>& trouble) {
   constexpr int kKeys = 60;
   ProcessCluster cluster(3);
   cluster.AwaitLeader();
@@ -118,7 +117,7 @@ void ExpectAllPagesDespite(const std::function<void(ProcessCluster&, rpc::Client
   v1::RangeRequest request;
   request.set_reverse(true);
   request.set_limit(kKeys - 1);
-  rpc::RangeReader reader(*client, request);
+  RangeReader reader(*client, request);
   for (int i = kKeys - 1; i > 0; --i) {
     const auto page = reader.Next();
     ASSERT_TRUE(page.ok() && page->has_value()) << page.status();
@@ -129,20 +128,20 @@ void ExpectAllPagesDespite(const std::function<void(ProcessCluster&, rpc::Client
 }
 
 TEST(RangeTest, AStreamOutlastsACompaction) {
-  ExpectAllPagesDespite([](ProcessCluster& cluster, rpc::Client& client, uint32_t) {
+  ExpectAllPagesDespite([](ProcessCluster& cluster, Client& client, uint32_t) {
     ASSERT_TRUE(client.Delete("101").ok() && client.Compact(0).ok() && cluster.AwaitAgreement());
   });
 }
 
 TEST(RangeTest, AReaderGoesOnElsewhereWhenItsNodeEnds) {
-  ExpectAllPagesDespite([](ProcessCluster& cluster, rpc::Client&, uint32_t streaming) {
+  ExpectAllPagesDespite([](ProcessCluster& cluster, Client&, uint32_t streaming) {
     cluster.Signal(streaming, SIGTERM);
     EXPECT_EQ(cluster.Wait(streaming), 0) << cluster.Log(streaming);
   });
 }
 
 TEST(RangeTest, AReaderGoesOnElsewhereWhenItsNodeStandsStill) {
-  ExpectAllPagesDespite([](ProcessCluster& cluster, rpc::Client&, uint32_t node) { cluster.Signal(node, SIGSTOP); });
+  ExpectAllPagesDespite([](ProcessCluster& cluster, Client&, uint32_t node) { cluster.Signal(node, SIGSTOP); });
 }
 
 }  // namespace

@@ -8,8 +8,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "rpc/client/range_reader.h"
-#include "rpc/page_keys.h"
+#include "decree/page_keys.h"
+#include "decree/range_reader.h"
+#include "rpc/client/errors.h"
+#include "rpc/read_modes.h"
 #include "rpc/read_token.h"
 #include "tests/process/support/load.h"
 #include "tests/process/support/process_cluster.h"
@@ -19,28 +21,23 @@
 namespace decree::process {
 namespace {
 
-using rpc::ReadOptions;
 using testing::HasSubstr;
 
 // Calls `expect` with the answer to each kind of request that reads.
 template <typename Expect>
-void ReadEachWay(rpc::Client& client, const ReadOptions& read, const Expect& expect) {
-  const auto with_options = [&](auto request) {
-    read.ApplyTo(request);
-    return request;
-  };
+void ReadEachWay(Client& client, const ReadOptions& read, const Expect& expect) {
   expect(client.Get("k", read));
-  expect(client.Range(with_options(v1::RangeRequest())));
-  expect(client.History(with_options(FromText<v1::HistoryRequest>("key: 'k'"))));
-  expect(client.Txn(with_options(FromText<v1::TxnRequest>("then {get {key: 'k'}}"))));
+  expect(client.Range(v1::RangeRequest(), {.read = read}));
+  expect(client.History(FromText<v1::HistoryRequest>("key: 'k'"), {.read = read}));
+  expect(client.Txn(FromText<v1::TxnRequest>("then {get {key: 'k'}}"), {.read = read}));
 }
 
 class ReadModesTest : public testing::Test {
  protected:
-  std::unique_ptr<rpc::Client> NewClient(const std::function<void(rpc::ClientOptions&)>& change) const {
-    rpc::ClientOptions options = cluster_.NewClient()->options();
+  std::unique_ptr<Client> NewClient(const std::function<void(ClientOptions&)>& change) const {
+    ClientOptions options = cluster_.NewClient()->options();
     change(options);
-    return *rpc::Client::Create(std::move(options));
+    return *Client::Create(std::move(options));
   }
   // Returns the token.
   std::string Put(const std::string& value) {
@@ -56,7 +53,7 @@ TEST_F(ReadModesTest, EveryKindOfReadTellsWhatWasProven) {
   const std::string token = Put("v");
   const auto client = cluster_.NewClientOf(follower_);
   ASSERT_TRUE(client->Get("k").ok());
-  for (const ReadOptions& read : {ReadOptions(), ReadOptions(v1::READ_MODE_QUORUM), ReadOptions(v1::READ_MODE_STALE),
+  for (const ReadOptions& read : {ReadOptions(), ReadOptions(v1::READ_MODE_QUORUM), ReadOptions::Any(),
                                   ReadOptions::AtLeast(token), ReadOptions::Bounded(Seconds(30))}) {
     SCOPED_TRACE(rpc::NameOf(read.mode));
     ReadEachWay(*client, read, [&](const auto& response) {
@@ -78,7 +75,7 @@ TEST_F(ReadModesTest, BoundedReadsCostNoMessageAndQuorumReadsARound) {
   const auto at_follower = cluster_.NewClientOf(follower_);
   const auto at_leader = cluster_.NewClientOf(leader_);
   ASSERT_TRUE(WaitFor([&] {
-    const auto get = at_follower->Get("k", v1::READ_MODE_STALE);
+    const auto get = at_follower->Get("k", ReadOptions::Any());
     return get->found() && get->header().has_staleness_us();
   }));
   for (int i = 0; i < 20; ++i) {
@@ -144,9 +141,9 @@ TEST_F(ReadModesTest, TokensThatThisClusterHasNotGivenAreRefused) {
 }
 
 TEST_F(ReadModesTest, AClientWithAConsistencyReadsItsOwnWritesAtEveryNode) {
-  const auto client = NewClient([](rpc::ClientOptions& options) {
+  const auto client = NewClient([](ClientOptions& options) {
     options.read = v1::READ_MODE_STALE;
-    options.consistency = std::make_shared<rpc::Consistency>();
+    options.hedge_after = Duration::zero();
   });
   std::set<uint32_t> nodes;
   for (int i = 0; i < 30; ++i) {
@@ -156,28 +153,28 @@ TEST_F(ReadModesTest, AClientWithAConsistencyReadsItsOwnWritesAtEveryNode) {
     nodes.insert(get->header().node());
   }
   EXPECT_EQ(nodes.size(), 3u);
-  rpc::RangeReader reader(*client, FromText<v1::RangeRequest>("read: READ_MODE_STALE page_bytes: 200 packed: true"));
+  RangeReader reader(*client, FromText<v1::RangeRequest>("read: READ_MODE_STALE page_bytes: 200 packed: true"));
   int keys = 0;
-  while (const std::optional<v1::RangeResponse> page = reader.Next().value()) keys += rpc::PageKeys(*page).size();
+  while (const std::optional<v1::RangeResponse> page = reader.Next().value()) keys += PageKeys(*page).size();
   EXPECT_EQ(keys, 30);
 }
 
 TEST_F(ReadModesTest, ReadsGoWhereTheClientPrefers) {
   Put("v");
-  const auto nodes_of = [](rpc::Client& client, v1::ReadMode mode) {
+  const auto nodes_of = [](Client& client, v1::ReadMode mode) {
     std::set<uint32_t> nodes;
     for (int i = 0; i < 6; ++i) nodes.insert(client.Get("k", mode)->header().node());
     return nodes;
   };
-  const auto spread = NewClient([](rpc::ClientOptions& options) { options.prefer = rpc::Prefer::kSpread; });
+  const auto spread = NewClient([](ClientOptions& options) { options.prefer = Prefer::kSpread; });
   EXPECT_EQ(nodes_of(*spread, v1::READ_MODE_LINEARIZABLE).size(), 3u);
-  const auto at_leader = NewClient([](rpc::ClientOptions& options) { options.prefer = rpc::Prefer::kLeader; });
+  const auto at_leader = NewClient([](ClientOptions& options) { options.prefer = Prefer::kLeader; });
   EXPECT_TRUE(WaitFor([&] { return nodes_of(*at_leader, v1::READ_MODE_STALE) == std::set{leader_}; }));
 
   // What is sent to all nodes but one is held up.
   std::vector<check::TcpProxy> ways(3);
-  const auto nearest = NewClient([&](rpc::ClientOptions& options) {
-    options.prefer = rpc::Prefer::kNearest;
+  const auto nearest = NewClient([&](ClientOptions& options) {
+    options.prefer = Prefer::kNearest;
     for (uint32_t i = 0; i < 3; ++i) {
       std::string& endpoint = options.endpoints[i];
       ways[i].LeadTo(static_cast<uint16_t>(std::stoi(endpoint.substr(endpoint.find(':') + 1))));

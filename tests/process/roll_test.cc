@@ -14,7 +14,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "rpc/client/client.h"
+#include "decree/client.h"
 #include "tests/process/support/clients.h"
 #include "tests/process/support/process_cluster.h"
 
@@ -54,7 +54,7 @@ class Rolling {
   }
 
   ProcessCluster cluster;
-  std::unique_ptr<rpc::Client> observer;
+  std::unique_ptr<Client> observer;
   std::optional<Clients> clients;
 };
 

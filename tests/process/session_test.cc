@@ -10,6 +10,7 @@
 #include <grpcpp/create_channel.h>
 
 #include "decree/v1/kv.grpc.pb.h"
+#include "rpc/client/errors.h"
 #include "rpc/failure.h"
 #include "tests/process/support/process_cluster.h"
 

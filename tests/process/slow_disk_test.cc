@@ -38,7 +38,7 @@ class Writer {
   }
 
  private:
-  const std::unique_ptr<rpc::Client> client_;
+  const std::unique_ptr<Client> client_;
   std::atomic<bool> stops_{false};
   std::atomic<uint64_t> written_{0};
   std::thread thread_;
@@ -91,7 +91,7 @@ TEST(SlowDiskTest, ANodeWhoseSyncHangsSaysSoAndEndsWhenItIsToldTo) {
   cluster.DelaySyncs(leader, Seconds(60));
   cluster.AwaitLeader(leader);
   EXPECT_TRUE(WaitFor([&] { return cluster.StatusOf(leader).DebugString().find("its disk at") != std::string::npos; }));
-  EXPECT_THAT(cluster.NewClientOf(leader)->Get("written").status().ToString(), testing::HasSubstr("the disk of n"));
+  EXPECT_THAT(cluster.NewClientOf(leader)->Get("written").status().message(), testing::HasSubstr("the disk of n"));
   cluster.Signal(leader, SIGTERM);
   EXPECT_EQ(cluster.Wait(leader), 0) << cluster.Log(leader);
   cluster.DelaySyncs(leader, Duration::zero());

@@ -30,13 +30,13 @@ class SlowLinkTest : public testing::Test {
   }
 
   // As many requests as a client has under way; each is to be answered.
-  void PutLargeValues(rpc::Client& client) {
+  void PutLargeValues(Client& client) {
     std::vector<std::promise<Status>> done(kPuts);
     for (int i = 0; i < kPuts; ++i) {
       v1::PutRequest put;
       put.set_key(StrCat("large", i));
       put.set_value(std::string(kMegabyte, 'v'));
-      client.Put(put, [&, i](const auto& answer) { done[i].set_value(answer.status()); });
+      client.Start(put, [&, i](const auto& answer) { done[i].set_value(answer.status()); });
     }
     for (auto& one : done) {
       const Status status = one.get_future().get();
@@ -87,7 +87,7 @@ TEST_F(SlowLinkTest, ALeaderThatDiesAmongLargeValuesIsReplaced) {
 TEST_F(SlowLinkTest, ClientsThatRepeatTheirRequestsCrowdNobodyOut) {
   constexpr int kClients = 6;
   constexpr uint64_t kSlow = kBytesPerSecond / 4;
-  std::vector<std::unique_ptr<rpc::Client>> clients;
+  std::vector<std::unique_ptr<Client>> clients;
   for (int i = 0; i < kClients; ++i) {
     clients.push_back(cluster_.NewClient(Seconds(60)));
     ASSERT_TRUE(clients.back()->Put(StrCat("key", i), "v").ok());  // It has a session now.
@@ -96,7 +96,7 @@ TEST_F(SlowLinkTest, ClientsThatRepeatTheirRequestsCrowdNobodyOut) {
   std::vector<uint64_t> passed(4);
   for (const uint32_t node : {1, 2, 3}) passed[node] = cluster_.LinkTo(node).passed();
   const auto start = steady_clock::now();
-  std::vector<std::future<StatusOr<v1::PutResponse>>> puts;
+  std::vector<std::future<Result<v1::PutResponse>>> puts;
   for (int i = 0; i < kClients; ++i) {
     puts.push_back(std::async(std::launch::async,
                               [&, i] { return clients[i]->Put(StrCat("key", i), std::string(kMegabyte, 'v')); }));
@@ -127,7 +127,7 @@ TEST_F(SlowLinkTest, ALeaderIsElectedAmongThoseThatHaveAcceptedALargeValue) {
   v1::PutRequest large;
   large.set_key("large");
   large.set_value(std::string(kMegabyte, 'v'));
-  client->Put(large, [](const auto&) {});
+  client->Start(large, [](const auto&) {});
   for (const uint32_t node : others) {
     ASSERT_TRUE(WaitFor([&] { return cluster_.StatusOf(node).log_bytes() > kMegabyte; }));
     ASSERT_EQ(cluster_.StatusOf(node).applied_index(), applied) << "it is known to be chosen already";

@@ -54,7 +54,7 @@ TEST(StateTest, AReplicaThatDiffersServesNothingUntilItIsPutRight) {
     EXPECT_THAT(cluster.Log(node), HasSubstr("ALARM: the state of n3 differs"));
   }
   const auto stale = cluster.NewClientOf(3, Seconds(1))->Get("k", v1::READ_MODE_STALE);
-  EXPECT_THAT(stale.status().ToString(), HasSubstr("serves nothing: "));
+  EXPECT_THAT(stale.status().message(), HasSubstr("serves nothing: "));
   EXPECT_TRUE(client->Put("k", "w").ok()) << "the others go on";
 
   restart([&] { cluster.Rebuild(3); });

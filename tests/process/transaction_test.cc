@@ -8,6 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "decree/v1/kv.grpc.pb.h"
+#include "rpc/client/errors.h"
 #include "tests/process/support/process_cluster.h"
 #include "tests/support/from_text.h"
 
@@ -32,7 +33,7 @@ int Total(const v1::RangeResponse& accounts) {
 }
 
 // Whether the money has moved.
-bool Transfer(rpc::Client& client, int from, int to) {
+bool Transfer(Client& client, int from, int to) {
   const StatusOr<v1::TxnResponse> response = client.Txn(
       Txn(StrCat("then {add {key: 'transfers' amount: 1}} then {add {key: 'a", to, "' amount: 30}} then {add {key: 'a",
                  from, "' amount: -30 min: 0}} then {range {prefix: 'a'}}")));

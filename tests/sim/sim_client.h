@@ -16,7 +16,7 @@
 
 #include "decree/v1/log.pb.h"
 #include "paxos/base/random.h"
-#include "rpc/client/session_numbers.h"
+#include "rpc/client/policy/session_numbers.h"
 #include "rpc/kv/freshness.h"
 #include "tests/sim/sim_node.h"
 #include "tests/support/history.h"

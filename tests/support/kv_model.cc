@@ -60,7 +60,7 @@ void ExpectSame(const std::vector<KeyValue>& found, const std::vector<KeyValue>&
   for (size_t i = 0; i < found.size(); ++i) check::ExpectSame(found[i], expected[i], asked);
 }
 
-KeyValue ToKeyValue(const rpc::KeyView& view) {
+KeyValue ToKeyValue(const KeyView& view) {
   KeyValue kv;
   kv.set_key(std::string(view.key));
   kv.set_value(std::string(view.value));
@@ -127,8 +127,8 @@ void KvModel::ExpectRange(const kv::View& view, v1::RangeRequest request) const 
     CHECK_LE(page.count(), Or(request.limit(), UINT64_MAX));
     count += page.count();
     CHECK_LE(count, keys_.size()) << "model: the pages have no end: " << asked.ShortDebugString();
-    CHECK(rpc::IsWellFormed(page));
-    for (const rpc::KeyView key : rpc::PageKeys(page)) found.push_back(ToKeyValue(key));
+    CHECK(IsWellFormed(page));
+    for (const KeyView key : PageKeys(page)) found.push_back(ToKeyValue(key));
     goes_on = rpc::ContinueAfter(page, request);
   }
   const std::vector<KeyValue> expected = Select(asked);

@@ -74,11 +74,11 @@ in_kv operations 'store|keys|operations'
 in_kv sessions 'store|keys|sessions'
 in_kv history 'store|keys|history'
 in_kv snapshot 'store|keys|snapshot'
-check bench 'bench/|rpc/|kv/|paxos/|decree/v1/|etcd/|absl/|grpc' ""
-check rpc 'rpc/|kv/|paxos/|decree/v1/|absl/|grpc' "$leveldb"
+check bench 'bench/|rpc/|kv/|paxos/|decree/|etcd/|absl/|grpc' ""
+check rpc 'rpc/|kv/|paxos/|decree/|absl/|grpc' "$leveldb"
 
 # What stands at the top of rpc/ for all rooms.
-shared='rpc/(channel_arguments|failure|history_limits|host_port|leader_hint|page_keys|pipelined_methods|printable|range_pages|read_options|read_token|recent_problems|version)\.h|decree/v1/|absl/|grpc|paxos/base/'
+shared='rpc/(channel_arguments|failure|history_limits|host_port|leader_hint|pipelined_methods|printable|range_pages|read_modes|read_token|recent_problems|version)\.h|decree/(v1/|page_keys\.h|read_options\.h)|absl/|grpc|paxos/base/'
 check rpc/loop "rpc/loop/|$shared" "$leveldb"
 check rpc/port "rpc/(port|loop)/|$shared" "$leveldb"
 check rpc/peer "rpc/(loop|peer)/|paxos/|$shared" "$leveldb"
@@ -86,9 +86,11 @@ check rpc/kv "rpc/(loop|peer|kv)/|kv/|paxos/|$shared" "$leveldb"
 check rpc/admin "rpc/(loop|peer|admin)/|kv/|paxos/|$shared" "$leveldb"
 check rpc/options "rpc/options/|rpc/loop/admission\.h|kv/|paxos/|$shared" "$leveldb|grpc"
 check rpc/process "rpc/(process|options)/|$shared" "$leveldb|grpc"
-check rpc/client "rpc/client/|rpc/loop/(event|tag_order)\.h|kv/transaction_shape\.h|$shared" "$leveldb"
-check rpc/directory "rpc/(directory|options|backup)/|rpc/loop/|rpc/client/client\.h|kv/|paxos/|$shared" "$leveldb|grpc"
+# Applications see the first, and link the second.
+check rpc/include 'decree/|absl/' "$leveldb|grpc|glog"
+check rpc/client "rpc/client/|decree/|rpc/loop/(event|tag_order)\.h|kv/transaction_shape\.h|$shared" "$leveldb|glog"
+check rpc/directory "rpc/(directory|options|backup)/|rpc/loop/|decree/client\.h|kv/|paxos/|$shared" "$leveldb|grpc"
 check rpc/backup "rpc/backup/|$shared" "$leveldb|grpc"
-check rpc/cli "rpc/(cli|options|backup)/|rpc/client/(client|range_reader)\.h|kv/(limits|key_range|transaction_shape)\.h|$shared" "$leveldb|grpc"
+check rpc/cli "rpc/(cli|options|backup)/|decree/|rpc/client/(errors|policy/backoff)\.h|kv/(limits|key_range|transaction_shape)\.h|$shared" "$leveldb|grpc"
 
 exit "$violations"

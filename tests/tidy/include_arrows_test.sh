@@ -6,7 +6,7 @@ set -euo pipefail
 script=$1
 tree=$(mktemp -d)
 trap 'rm -rf "$tree"' EXIT
-mkdir -p "$tree"/paxos/{base,core/{protocol,acceptor,learner},fs,log,node} "$tree"/kv "$tree"/rpc/{loop,peer,kv,admin,options,client,cli}
+mkdir -p "$tree"/paxos/{base,core/{protocol,acceptor,learner},fs,log,node} "$tree"/kv "$tree"/rpc/{loop,peer,kv,admin,options,include,client,cli}
 
 # expect good|bad FILE INCLUDE
 expect() {
@@ -32,7 +32,7 @@ expect good kv/a.cc '"leveldb/db.h"'
 expect good rpc/a.cc '<grpcpp/grpcpp.h>'
 expect good rpc/server.cc '"rpc/kv/kv_service.h"'
 expect good rpc/kv/a.cc '"rpc/failure.h"'
-expect good rpc/cli/a.cc '"rpc/client/client.h"'
+expect good rpc/cli/a.cc '"decree/client.h"'
 expect bad paxos/base/a.h '"paxos/core/protocol/types.h"'
 expect bad paxos/core/a.cc '"paxos/log/segment_log.h"'
 expect bad paxos/core/a.cc '"decree/v1/peer.pb.h"'
@@ -49,4 +49,5 @@ expect bad rpc/kv/a.cc '"rpc/server.h"'
 expect bad rpc/admin/a.cc '"rpc/kv/kv_service.h"'
 expect bad rpc/options/a.cc '<grpcpp/grpcpp.h>'
 expect bad rpc/client/a.cc '"rpc/loop/event_loop.h"'
-expect bad rpc/cli/a.cc '"rpc/client/client_core.h"'
+expect bad rpc/include/a.h '"paxos/base/status.h"'
+expect bad rpc/cli/a.cc '"rpc/client/core/client_core.h"'

@@ -8,9 +8,10 @@
 
 #include <CLI/CLI.hpp>
 
+#include "decree/client.h"
+#include "paxos/base/time.h"
 #include "rpc/cli/commands.h"
 #include "rpc/cli/export.h"
-#include "rpc/client/client.h"
 
 namespace decree::rpc::cli {
 

@@ -45,7 +45,9 @@ void AddExport(CLI::App& app, Arguments& arguments) {
                  {"decree export keys.txt", "decree export - --prefix users/ | grep alice",
                   "decree export before.txt --revision 5000 --read stale"});
   const auto is_named = [](const std::string& file) { return file.empty() ? "the name of the file is empty" : ""; };
-  command->add_option("FILE", arguments.export_request.file, "\"-\": standard output")
+  command
+      ->add_option("FILE", arguments.export_request.file,
+                   "\"-\": standard output; into a pipe only the keys, with --json as JSON lines")
       ->required()
       ->check(CLI::Validator(is_named, ""));
   AddPrefix(*command, "--prefix", arguments.export_request.prefix, "Only keys that begin so");

@@ -11,6 +11,7 @@
 #include "rpc/cli/syntax/arguments.h"
 #include "rpc/cli/txn/format.h"
 #include "rpc/cli/txn/txn.h"
+#include "rpc/cli/update.h"
 #include "rpc/cli/writes.h"
 #include "rpc/options/checks.h"
 
@@ -143,13 +144,30 @@ void AddCompareAndSwap(CLI::App& app, Arguments& arguments) {
   CLI::App* const cas =
       AddCommand(app, "cas", "Sets a key if it is as expected; prints what it holds otherwise",
                  {"decree cas colour green --expect blue", "decree cas owner \"$HOSTNAME\" --expect-absent",
-                  "decree cas colour red --expect-version 3"});
-  auto& request = MakeWrite<v1::CompareAndSwapRequest>(*cas, arguments);
-  cas->add_option("NEW", arguments.value, "The new value; \"-\": from standard input")->required();
+                  "decree cas colour red --expect-version 3", "decree cas colour --with 'tr a-z A-Z'"});
+  AddKey(*cas, arguments.key, "Up to 4,096 bytes")->required();
+  AddGuard(*cas, arguments);
+  const auto shared_request = std::make_shared<v1::CompareAndSwapRequest>();
+  auto& request = *shared_request;
+  CLI::Option* const value = cas->add_option("NEW", arguments.value, "The new value; \"-\": from standard input");
   CLI::Option_group* const expected = AddExpectation(*cas, request, "Exactly one of");
   expected->add_flag_callback(
       "--expect-absent", [&request] { request.set_expected_absent(true); }, "There is no such key");
+  const CLI::Option* const with =
+      expected->add_option("--with")
+          ->description(
+              "In place of NEW: a shell command that reads the value and prints the new one, byte for byte; it is run "
+              "again if another write comes first, until --timeout")
+          ->type_name("COMMAND");
   expected->require_option(1);
+  cas->callback([&arguments, shared_request, value, with] {
+    if (value->empty() == with->empty()) throw CLI::ValidationError("give either NEW or --with");
+    if (with->empty()) return RunWrite(arguments, *shared_request);
+    arguments.has_session = true;
+    arguments.run = [&arguments, command = with->as<std::string>()](Client& client) {
+      return Update(client, arguments.output, Completed(arguments, v1::CompareAndSwapRequest()), command);
+    };
+  });
 }
 
 void AddIncrement(CLI::App& app, Arguments& arguments) {

@@ -3,8 +3,8 @@
 
 #include <string>
 
+#include "decree/client.h"
 #include "rpc/cli/commands.h"
-#include "rpc/client/client.h"
 
 namespace decree::rpc::cli {
 

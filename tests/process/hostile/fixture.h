@@ -112,7 +112,7 @@ class HostileTest : public testing::Test {
   uint64_t memory_max_ = kMemoryMax;
   const uint32_t leader_;
   const std::pair<uint64_t, uint32_t> ballot_;
-  std::unique_ptr<rpc::Client> other_;
+  std::unique_ptr<Client> other_;
 };
 
 }  // namespace decree::process

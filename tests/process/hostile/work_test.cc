@@ -17,7 +17,7 @@ TEST_F(HostileTest, ThousandsOfAppendsToALargeValueHoldNobodyUp) {
   std::atomic<int> done{0};
   const auto hostile = cluster_.NewClient(Seconds(30));
   const auto append = FromText<v1::AppendRequest>("key: 'long' suffix: 's'");
-  for (int i = 0; i < 5000; ++i) hostile->Append(append, [&](const auto& response) { done += response.ok(); });
+  for (int i = 0; i < 5000; ++i) hostile->Start(append, [&](const auto& response) { done += response.ok(); });
   ASSERT_TRUE(WaitFor([&] { return done > 10; }));
   ExpectOthersServed();
   EXPECT_LT(done, 2500) << "the others have waited for them";
@@ -28,12 +28,12 @@ TEST_F(HostileTest, ThousandsOfRangesThatAreTooLargeHoldNobodyUp) {
   std::atomic<int> done{0};
   const auto hostile = cluster_.NewClient(Seconds(30));
   for (int i = 0; i <= 10'000; ++i) {
-    hostile->Put(FromText<v1::PutRequest>(StrCat("key: 'k", i, "'")), [&](const auto& put) { puts += put.ok(); });
+    hostile->Start(FromText<v1::PutRequest>(StrCat("key: 'k", i, "'")), [&](const auto& put) { puts += put.ok(); });
   }
   ASSERT_TRUE(WaitFor([&] { return puts > 10'000; }));
   const auto del = FromText<v1::DeleteRangeRequest>("prefix: 'k'");
   for (int i = 0; i < 5000; ++i) {
-    hostile->DeleteRange(del, [&](const auto& response) { done += absl::IsFailedPrecondition(response.status()); });
+    hostile->Start(del, [&](const auto& response) { done += absl::IsFailedPrecondition(response.status()); });
   }
   ASSERT_TRUE(WaitFor([&] { return done > 10; }));
   ExpectOthersServed();
@@ -53,7 +53,7 @@ TEST_F(HostileTest, TransactionsFullOfRangesOrOfPutsHoldNobodyUp) {
   const std::vector<v1::TxnRequest> txns{FromText<v1::TxnRequest>(ranges), FromText<v1::TxnRequest>(puts),
                                          FromText<v1::TxnRequest>(ranges + "otherwise {delete {key: 'k'}}")};
   const auto done = std::make_shared<std::atomic<int>>(0);
-  for (size_t i = 0; i < 3000; ++i) hostile->Txn(txns[i % txns.size()], [done](const auto&) { ++*done; });
+  for (size_t i = 0; i < 3000; ++i) hostile->Start(txns[i % txns.size()], [done](const auto&) { ++*done; });
   ASSERT_TRUE(WaitFor([&] { return *done > 100; }));
   ExpectOthersServed();
 }

@@ -18,7 +18,7 @@ bench_here() { bench --endpoints "$endpoints" "$@"; }
 
 # ---- Every load; no error, and no read of a key that is not there ----
 expect 0 bench_here --preload-only
-for load in put get stale-get swap modify insert add range txn count mixed ycsb-a ycsb-b ycsb-c ycsb-d ycsb-f; do
+for load in put get stale-get swap modify insert add range txn count mixed ycsb-{a..f}; do
   expect 0 bench_here --load "$load" --in-flight 8
   says "operations/s" && says "decreed 127.0.0.1:$port" && never_says "errors:"
   [ "$load" = ycsb-d ] || never_says "a key that is not there"

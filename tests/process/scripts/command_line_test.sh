@@ -36,7 +36,7 @@ expect 2 decree get colour --read at-least=null && says '"null" is no token'
 expect 2 decree get colour --read bounded=0 && says "must be above 0"
 expect 2 decree get colour --read bounded && says "bounded=DURATION"
 expect 2 decree get colour --or-linearizable && says "needs --read bounded"
-expect 3 decree get nothing && says "no such key"
+expect 3 decree get nothing && says "no such key: nothing"
 expect 3 decree get '[colour]' && says "no such key"
 expect 0 decree cas colour green --expect blue && says "version 2"
 expect 4 decree cas colour red --expect blue && says "version 2" && says green
@@ -84,7 +84,30 @@ expect 3 decree get colour nothing --json && says '"found":false,"key":"nothing"
 expect 0 decree cas colour blue --expect blue --json && says '"previous":{' && says '"version":2}'
 expect 4 decree cas colour red --expect x --json && says '"swapped":false'
 expect 0 decree status --json && says '"role":"leader"'
-expect 2 decree put "" x --json && says '"may_have_happened":false'
+expect 2 decree put "" x --json && says '"may_have_happened":false' && says '"transient":false'
+for command in "put j 1 --previous" "put j 2 --if-absent" "get j nothing" "incr j" "max j 9" "min j 1" "append j 0" \
+  "cas j --with cat" "history j" list "list --keys-only" count "export -" "export $work/json" "import $work/json" \
+  "backup $work/json.backup" "backup --verify $work/json.backup" "del j nothing" "del --prefix j --yes" status health \
+  "member list" "alarm list" "upgrade finish --dry-run" "leader transfer"; do
+  decree $command --json 2>"$work/err" >"$work/out" || true
+  /usr/bin/python3 -c 'import json, sys; sys.exit(not [json.loads(line) for line in sys.stdin])' <"$work/out" ||
+    { cat "$work/out" "$work/err"; fail "$command --json prints more, or less, than JSON lines"; }
+done
+! decree export - 2>/dev/null | grep '^#' || fail "a pipe gets remarks"
+
+# ---- The loop around a swap ----
+updaters=()
+for _ in 1 2 3 4; do
+  for _ in 1 2 3 4 5; do decree cas tally --with 'cat; printf x' --timeout 25s; done >/dev/null &
+  updaters+=($!)
+done
+wait "${updaters[@]}"
+[ "$(decree get tally | wc -c)" -eq 20 ] || fail "updates were lost or doubled"
+expect 1 decree cas tally --with 'echo half; exit 7' && says "exited with 7, so nothing was written"
+expect 2 decree cas tally --with yes && says "limit"
+expect 4 decree cas tally --with "'$DECREE_BIN/decree' append tally y" --timeout 1s && says "not as expected"
+expect 2 decree cas tally new --with cat && says "either NEW or --with"
+expect 0 decree del tally
 
 # ---- Import and export ----
 for ((i = 10000; i < 12000; i++)); do printf 'key%d\tvalue %d\\twith\\\\\\x01\\n escapes\n' $i $i; done >"$work/lines"

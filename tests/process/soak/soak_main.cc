@@ -50,8 +50,8 @@ int Soak(std::chrono::minutes length, uint64_t seed) {
   }
   writers->Stop();
   if (!cluster.AwaitAgreement()) return Fail({"the nodes do not agree"});
-  const StatusOr<std::unique_ptr<rpc::Client>> reader =
-      rpc::Client::Create({.endpoints = trouble.Endpoints(), .timeout = Seconds(30)});
+  const StatusOr<std::unique_ptr<Client>> reader =
+      Client::Create({.endpoints = trouble.Endpoints(), .timeout = Seconds(30)});
   CHECK(reader.ok()) << reader.status();
   std::vector<std::string> problems = writers->FindLosses(**reader);
   gauges.Measure(cluster);

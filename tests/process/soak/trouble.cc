@@ -44,7 +44,7 @@ std::string Trouble::Make() {
     problem_ = StrCat("the cluster is not well again after: ", kind.name);
     for (const uint32_t node : members_) {
       const auto status = cluster_.NewClientOf(node)->NodeStatus(0);
-      problem_ += StrCat("\n  n", node, ": ", status.ok() ? "" : status.status().ToString());
+      problem_ += StrCat("\n  n", node, ": ", status.ok() ? "" : status.status().message());
       if (!status.ok()) continue;
       for (const std::string& text : ProblemsIn(*status)) problem_ += text + "; ";
     }
@@ -135,7 +135,7 @@ void Trouble::BackUp() {
 
 void Trouble::Compact() {
   const auto compacted = cluster_.NewClientOf(AnyMember(), Seconds(30))->Compact(0);
-  if (!compacted.ok()) problem_ = compacted.status().ToString();
+  if (!compacted.ok()) problem_ = compacted.status().message();
 }
 
 void Trouble::Transfer() {

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "decree/client.h"
 #include "paxos/base/random.h"
-#include "rpc/client/client.h"
 #include "tests/process/support/process_cluster.h"
 
 namespace decree::process {

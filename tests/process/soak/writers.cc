@@ -12,9 +12,9 @@ constexpr uint64_t kKeysOfAThread = 500;
 constexpr uint64_t kValueBytesMax = 4000;
 constexpr Duration kPatience = Seconds(30);
 
-std::shared_ptr<rpc::Client> MakeClient(const std::vector<std::string>& endpoints) {
-  StatusOr<std::unique_ptr<rpc::Client>> client =
-      rpc::Client::Create({.endpoints = endpoints, .timeout = kPatience, .sessions = true});
+std::shared_ptr<Client> MakeClient(const std::vector<std::string>& endpoints) {
+  StatusOr<std::unique_ptr<Client>> client =
+      Client::Create({.endpoints = endpoints, .timeout = kPatience, .sessions = true});
   CHECK(client.ok()) << client.status();
   return *std::move(client);
 }
@@ -28,12 +28,12 @@ Writers::Writers(const std::vector<std::string>& endpoints, int threads, uint64_
 }
 
 void Writers::MoveTo(const std::vector<std::string>& endpoints) {
-  std::shared_ptr<rpc::Client> client = MakeClient(endpoints);
+  std::shared_ptr<Client> client = MakeClient(endpoints);
   const std::lock_guard lock(mutex_);
   client_.swap(client);  // The former one goes with its last request.
 }
 
-std::shared_ptr<rpc::Client> Writers::client() const {
+std::shared_ptr<Client> Writers::client() const {
   const std::lock_guard lock(mutex_);
   return client_;
 }
@@ -62,17 +62,17 @@ void Writers::Run(size_t thread, Random random) {
   }
 }
 
-bool Writers::Write(rpc::Client& client, const std::string& key, const std::optional<std::string>& value) {
+bool Writers::Write(Client& client, const std::string& key, const std::optional<std::string>& value) {
   return value.has_value() ? client.Put(key, *value).ok() : client.Delete(key).ok();
 }
 
-std::vector<std::string> Writers::FindLosses(rpc::Client& client) const {
+std::vector<std::string> Writers::FindLosses(Client& client) const {
   std::vector<std::string> losses;
   for (const Keys& keys : keys_) {
     for (const auto& [key, possible] : keys) {
       const auto response = client.Get(key);
       if (!response.ok()) {
-        losses.push_back(StrCat(key, " cannot be read: ", response.status().ToString()));
+        losses.push_back(StrCat(key, " cannot be read: ", response.status().message()));
         continue;
       }
       const std::optional<std::string> found = response->found() ? std::optional(response->kv().value()) : std::nullopt;

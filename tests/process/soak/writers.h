@@ -11,8 +11,8 @@
 #include <thread>
 #include <vector>
 
+#include "decree/client.h"
 #include "paxos/base/random.h"
-#include "rpc/client/client.h"
 
 namespace decree::process {
 
@@ -28,7 +28,7 @@ class Writers {
   uint64_t acknowledged() const { return acknowledged_; }
   uint64_t failed() const { return failed_; }
   // What is not as it was acknowledged; one line each. After Stop.
-  std::vector<std::string> FindLosses(rpc::Client& client) const;
+  std::vector<std::string> FindLosses(Client& client) const;
 
  private:
   // What a key may hold; nothing: there is no such key. More than one, if nobody knows what became of a write.
@@ -36,12 +36,12 @@ class Writers {
   using Keys = std::map<std::string, Possible>;
 
   void Run(size_t thread, Random random);
-  std::shared_ptr<rpc::Client> client() const;
+  std::shared_ptr<Client> client() const;
   // Whether the answer has come.
-  static bool Write(rpc::Client& client, const std::string& key, const std::optional<std::string>& value);
+  static bool Write(Client& client, const std::string& key, const std::optional<std::string>& value);
 
   mutable std::mutex mutex_;
-  std::shared_ptr<rpc::Client> client_;
+  std::shared_ptr<Client> client_;
   std::atomic<bool> stops_{false};
   std::atomic<uint64_t> acknowledged_{0};
   std::atomic<uint64_t> failed_{0};

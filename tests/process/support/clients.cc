@@ -65,14 +65,14 @@ void Clients::AddPlain(const std::vector<std::string>& endpoints, const std::str
 // One client for many threads, whose puts share pipelines. Without a session it may repeat nothing that may have been
 // carried out.
 void Clients::AddOfLibrary(const std::vector<std::string>& endpoints) {
-  StatusOr<std::unique_ptr<rpc::Client>> client = rpc::Client::Create({.endpoints = endpoints, .sessions = false});
+  StatusOr<std::unique_ptr<Client>> client = Client::Create({.endpoints = endpoints, .sessions = false});
   CHECK(client.ok()) << client.status();
-  const std::shared_ptr<rpc::Client> shared = *std::move(client);
+  const std::shared_ptr<Client> shared = *std::move(client);
   for (int i = 0; i < 32; ++i) {
     Add("library", [this, shared](int number) {
       const auto put = shared->Put("library", std::to_string(number));
       if (put.ok()) ++puts_;
-      return put.ok() ? "" : put.status().ToString();
+      return put.ok() ? "" : put.status().message();
     });
   }
 }
@@ -88,7 +88,7 @@ void Clients::Stop() {
   }
 }
 
-void Clients::StopAndCheck(rpc::Client& observer) {
+void Clients::StopAndCheck(Client& observer) {
   Stop();
   EXPECT_TRUE(errors_.empty()) << errors_.size() << " errors, such as " << errors_.front();
   const auto last = observer.Get("library");

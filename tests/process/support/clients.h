@@ -10,7 +10,7 @@
 #include <thread>
 #include <vector>
 
-#include "rpc/client/client.h"
+#include "decree/client.h"
 #include "tests/process/support/process_cluster.h"
 
 namespace decree::process {
@@ -25,7 +25,7 @@ class Clients {
   // Waits until many more requests were answered.
   bool AwaitProgress() const;
   // Ends them, and expects that no request has failed and no write is missing.
-  void StopAndCheck(rpc::Client& observer);
+  void StopAndCheck(Client& observer);
 
  private:
   // `request` returns an error's text, or nothing.

@@ -4,6 +4,8 @@
 #include <optional>
 #include <utility>
 
+#include "rpc/client/errors.h"
+#include "rpc/read_modes.h"
 #include "rpc/read_token.h"
 
 namespace decree::process {
@@ -22,7 +24,7 @@ check::Cell MakeCell(const v1::KeyValue& kv) {
 }
 
 template <typename Response>
-bool TakeEnding(const StatusOr<Response>& response, Operation& operation, rpc::Consistency& seen) {
+bool TakeEnding(const StatusOr<Response>& response, Operation& operation, Consistency& seen) {
   if (response.ok()) {
     seen.Observe(response->header());
     operation.ending = Ending::kAnswered;
@@ -51,9 +53,9 @@ void Load::Stop() {
 int64_t Load::Now() const { return std::chrono::steady_clock::now().time_since_epoch().count(); }
 
 void Load::RunClient(const ProcessCluster& cluster, uint32_t id) {
-  rpc::ClientOptions options = cluster.NewClient(Seconds(3))->options();
-  if (reads_ == Reads::kInAllModes) options.prefer = static_cast<rpc::Prefer>(id % 3);
-  const auto client = *rpc::Client::Create(std::move(options));
+  ClientOptions options = cluster.NewClient(Seconds(3))->options();
+  if (reads_ == Reads::kInAllModes) options.prefer = static_cast<Prefer>(id % 3);
+  const auto client = *Client::Create(std::move(options));
   Random random(id);
   std::optional<check::Cell> seen;  // of some key, to compare with
   for (uint64_t number = 1; !stops_; ++number) {
@@ -75,7 +77,7 @@ void Load::RunClient(const ProcessCluster& cluster, uint32_t id) {
     } else {
       operation.kind = OperationKind::kGet;
     }
-    const rpc::ReadOptions read = DrawRead(random, operation);
+    const ReadOptions read = DrawRead(random, operation);
     operation.invoked = Now();
     Carry(*client, read, operation);
     if (operation.tells_cell && operation.cell.has_value()) seen = operation.cell;
@@ -83,10 +85,10 @@ void Load::RunClient(const ProcessCluster& cluster, uint32_t id) {
   }
 }
 
-rpc::ReadOptions Load::DrawRead(Random& random, Operation& operation) const {
+ReadOptions Load::DrawRead(Random& random, Operation& operation) const {
   const std::string token = seen_.token();
   if (operation.IsWrite() || reads_ == Reads::kLinearizable || token.empty()) return {};
-  rpc::ReadOptions read(static_cast<v1::ReadMode>(random.Below(v1::ReadMode_ARRAYSIZE)));
+  ReadOptions read(static_cast<v1::ReadMode>(random.Below(v1::ReadMode_ARRAYSIZE)));
   if (rpc::IsLocal(read.mode)) operation.kind = OperationKind::kStaleGet;
   if (read.mode == v1::READ_MODE_AT_LEAST) {
     read.at_least = token;
@@ -96,10 +98,11 @@ rpc::ReadOptions Load::DrawRead(Random& random, Operation& operation) const {
     read.or_linearizable = random.Chance(0.3);
     operation.staleness_max = read.staleness_max.count();
   }
+  read.monotonic = false;  // The judge is to see what the nodes do with each mode.
   return read;
 }
 
-void Load::Carry(rpc::Client& client, const rpc::ReadOptions& read, Operation& operation) {
+void Load::Carry(Client& client, const ReadOptions& read, Operation& operation) {
   switch (operation.kind) {
     case OperationKind::kPut: {
       const auto put = client.Put(operation.key, operation.value);

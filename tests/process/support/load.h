@@ -31,13 +31,13 @@ class Load {
 
  private:
   void RunClient(const ProcessCluster& cluster, uint32_t id);
-  void Carry(rpc::Client& client, const rpc::ReadOptions& read, check::Operation& operation);
-  rpc::ReadOptions DrawRead(Random& random, check::Operation& operation) const;
+  void Carry(Client& client, const ReadOptions& read, check::Operation& operation);
+  ReadOptions DrawRead(Random& random, check::Operation& operation) const;
   void Note(check::Operation operation);
   int64_t Now() const;
 
   const Reads reads_;
-  rpc::Consistency seen_;  // by all clients
+  Consistency seen_;  // by all clients
   std::atomic<bool> stops_{false};
   std::atomic<uint64_t> answered_{0};
   std::mutex mutex_;

@@ -8,6 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "rpc/channel_arguments.h"
+#include "rpc/client/errors.h"
 #include "rpc/failure.h"
 #include "rpc/range_pages.h"
 
@@ -40,7 +41,7 @@ struct OpenLoad::Call {
 
 OpenLoad::OpenLoad(const ProcessCluster& cluster, const std::vector<std::string>& endpoints) : cluster_(cluster) {
   for (int i = 0; i < kLibraryClients; ++i) {
-    clients_.push_back(rpc::Client::Create({.endpoints = endpoints, .timeout = kWriteTimeout}).value());
+    clients_.push_back(Client::Create({.endpoints = endpoints, .timeout = kWriteTimeout}).value());
   }
   thread_ = std::thread([this] { Run(); });
 }
@@ -77,7 +78,7 @@ void OpenLoad::Begin() {
   }
   ++under_way_;
   if (clients_.empty()) return Send(number, 1);
-  clients_[number % clients_.size()]->Add(AddFor(number), [this, number](const StatusOr<v1::CounterResponse>& added) {
+  clients_[number % clients_.size()]->Start(AddFor(number), [this, number](const StatusOr<v1::CounterResponse>& added) {
     End(number, added.ok() ? Fate::kDone : rpc::MayHaveHappened(added.status()) ? Fate::kUnknown : Fate::kNotDone);
   });
 }

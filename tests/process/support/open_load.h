@@ -44,7 +44,7 @@ class OpenLoad {
   void Stop();
 
   const ProcessCluster& cluster_;
-  std::vector<std::unique_ptr<rpc::Client>> clients_;
+  std::vector<std::unique_ptr<Client>> clients_;
   std::atomic<double> rate_{0};
   std::atomic<bool> stops_{false};
   std::atomic<uint64_t> done_{0};

@@ -384,16 +384,16 @@ uint64_t ProcessCluster::PeakBytes(uint32_t node) const {
 
 // ---- Clients and what they see ----
 
-std::unique_ptr<rpc::Client> ProcessCluster::NewClient(Duration timeout) const {
-  rpc::ClientOptions options{.timeout = timeout};
+std::unique_ptr<Client> ProcessCluster::NewClient(Duration timeout) const {
+  ClientOptions options{.timeout = timeout};
   for (uint32_t node = 1; node <= size(); ++node) options.endpoints.push_back(Endpoint(node));
-  auto client = rpc::Client::Create(std::move(options));
+  auto client = Client::Create(std::move(options));
   CHECK(client.ok()) << client.status();
   return *std::move(client);
 }
 
-std::unique_ptr<rpc::Client> ProcessCluster::NewClientOf(uint32_t node, Duration timeout) const {
-  auto client = rpc::Client::Create({.endpoints = {Endpoint(node)}, .timeout = timeout});
+std::unique_ptr<Client> ProcessCluster::NewClientOf(uint32_t node, Duration timeout) const {
+  auto client = Client::Create({.endpoints = {Endpoint(node)}, .timeout = timeout});
   CHECK(client.ok()) << client.status();
   return *std::move(client);
 }

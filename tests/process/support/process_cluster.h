@@ -13,7 +13,9 @@
 #include <string>
 #include <vector>
 
-#include "rpc/client/client.h"
+#include "decree/client.h"
+#include "paxos/base/status.h"
+#include "paxos/base/time.h"
 #include "tests/support/tcp_proxy.h"
 
 namespace decree::process {
@@ -75,8 +77,8 @@ class ProcessCluster {
   void DelaySyncs(uint32_t node, Duration delay) const;
 
   // A client of all nodes, or of one.
-  std::unique_ptr<rpc::Client> NewClient(Duration timeout = Seconds(5)) const;
-  std::unique_ptr<rpc::Client> NewClientOf(uint32_t node, Duration timeout = Seconds(5)) const;
+  std::unique_ptr<Client> NewClient(Duration timeout = Seconds(5)) const;
+  std::unique_ptr<Client> NewClientOf(uint32_t node, Duration timeout = Seconds(5)) const;
 
   // Adds one more process to start, with ports and a directory that do not belong to the cluster.
   uint32_t AddSpare();

@@ -128,6 +128,12 @@ TEST_F(LoadTest, ModificationsAndSwapsKnowTheRevisionTheySwapOn) {
   EXPECT_GE(target_.seen[Kind::kSwap], target_.seen[Kind::kGet]);
 }
 
+TEST_F(LoadTest, AModificationCountsOnlyWhenItsSwapHasSucceeded) {
+  const LoadResult result = Run("modify=1", {.in_flight = 8});
+  EXPECT_GT(result.swaps_repeated, 0u);
+  EXPECT_LE(result.swaps_lost, 8u) << "those that the end has cut short";
+}
+
 TEST_F(LoadTest, ASwapThatIsLostLearnsTheRevision) {
   const LoadResult result = Run("swap=1,put=1", {.in_flight = 8});
   const auto swaps = result.latency[static_cast<size_t>(Kind::kSwap)].count();

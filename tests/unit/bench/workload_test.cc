@@ -2,6 +2,7 @@
 
 #include <cmath>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -87,6 +88,15 @@ TEST(WorkloadTest, ASingleKindIsAloneWhereverItStands) {
   }
 }
 
+TEST(WorkloadTest, TheScansOfYcsbHaveAnyLengthUpToAHundred) {
+  Workload workload(LoadNamed("ycsb-e"), 1);
+  std::set<uint64_t> lengths;
+  for (int i = 0; i < 5000; ++i) lengths.insert(workload.Next().range_keys);
+  EXPECT_EQ(lengths.size(), 100u);
+  EXPECT_EQ(*lengths.begin(), 1u);
+  EXPECT_EQ(Workload(LoadNamed("range"), 1).Next().range_keys, 100u);
+}
+
 TEST(WorkloadTest, KnowsTheLoadsOfYcsb) {
   EXPECT_EQ(CountKinds(LoadNamed("ycsb-c")).size(), 1u);
   EXPECT_NEAR(CountKinds(LoadNamed("ycsb-b")).at(Kind::kPut), 0.05 * kDraws, 0.005 * kDraws);
@@ -146,7 +156,7 @@ TEST(WorkloadTest, KeysAndValuesHaveTheirSize) {
 
 TEST(WorkloadOptionsTest, RefusesWhatItDoesNotKnow) {
   WorkloadOptions options;
-  EXPECT_THAT(options.SetLoad("ycsb-e").ToString(), AllOf(HasSubstr("no load \"ycsb-e\""), HasSubstr("ycsb-f")));
+  EXPECT_THAT(options.SetLoad("ycsb-g").ToString(), AllOf(HasSubstr("no load \"ycsb-g\""), HasSubstr("ycsb-f")));
   for (const char* const mix : {"put", "put=", "put=x", "push=3", "put=1,,get=2", "put=-1", "put=nan"}) {
     EXPECT_THAT(options.SetMix(mix).ToString(), HasSubstr("KIND=SHARE")) << mix;
   }

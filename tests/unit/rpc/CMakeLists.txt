@@ -16,6 +16,7 @@ decree_test(NAME rpc_test LABEL unit
     client/client_test.cc
     client/consistency_test.cc
     client/pipeline_test.cc
+    client/requests_test.cc
     directory/directory_backup_test.cc
     directory/disk_gauge_test.cc
     directory/rebuild_test.cc

@@ -16,6 +16,15 @@ TEST(FailureTest, TravelsInAMessageWhole) {
   EXPECT_EQ(copy.detail.SerializeAsString(), failure.detail.SerializeAsString());
 }
 
+TEST(FailureTest, SaysWhetherAnotherAttemptCanHelp) {
+  EXPECT_TRUE(AskAnother("no quorum").ToRequestError().detail().transient());
+  EXPECT_FALSE(NotExecuted(StatusCode::INVALID_ARGUMENT, "too long").ToDetail().transient());
+  Failure failure = Overloaded("full");
+  EXPECT_TRUE(failure.ToDetail().transient());
+  failure.detail.set_reason(v1::ErrorDetail::REASON_DISK_FULL);
+  EXPECT_FALSE(failure.ToDetail().transient());
+}
+
 // gRPC ends a process that fails a call with OK.
 TEST(FailureTest, ACodeThatIsNoneIsNoReasonToFail) {
   for (const int code : {0, -1, 17, 1 << 30}) {

@@ -1,6 +1,6 @@
 // What nodes pack is compared with a model, in the simulator and in tests/unit/kv.
 
-#include "rpc/page_keys.h"
+#include "decree/page_keys.h"
 
 #include <string>
 

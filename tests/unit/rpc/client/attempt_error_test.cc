@@ -1,4 +1,4 @@
-#include "rpc/client/attempt_error.h"
+#include "rpc/client/core/attempt_error.h"
 
 #include <string>
 

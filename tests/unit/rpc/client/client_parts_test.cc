@@ -3,12 +3,13 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "rpc/client/backoff.h"
-#include "rpc/client/client.h"
-#include "rpc/client/distances.h"
-#include "rpc/client/endpoints.h"
-#include "rpc/client/retry_budget.h"
-#include "rpc/client/session_numbers.h"
+#include "decree/client.h"
+#include "rpc/client/errors.h"
+#include "rpc/client/policy/backoff.h"
+#include "rpc/client/policy/distances.h"
+#include "rpc/client/policy/endpoints.h"
+#include "rpc/client/policy/retry_budget.h"
+#include "rpc/client/policy/session_numbers.h"
 
 namespace decree::rpc {
 namespace {
@@ -136,7 +137,7 @@ TEST(RetryBudgetTest, IsEmptiedByRetriesAndFilledBySuccessAndTime) {
 }
 
 TEST(BackoffTest, GrowsUpToItsLimit) {
-  Random random(1);
+  Jitter random(1);
   const BackoffOptions options{.base = Milliseconds(10), .max = Milliseconds(100)};
   Duration longest = Duration::zero();
   for (int i = 0; i < 200; ++i) {
@@ -148,11 +149,23 @@ TEST(BackoffTest, GrowsUpToItsLimit) {
 }
 
 TEST(ClientOptionsTest, NamesWhatIsWrong) {
-  EXPECT_THAT(ClientOptions().Validate().ToString(), HasSubstr("endpoints is empty"));
-  EXPECT_THAT(ClientOptions{.endpoints = {"a"}}.Validate().ToString(), HasSubstr("\"a\""));
-  EXPECT_THAT((ClientOptions{.endpoints = {"a:1", "a:1"}}).Validate().ToString(), HasSubstr("a:1 is given twice"));
-  EXPECT_THAT((ClientOptions{.endpoints = {"a:1"}, .timeout = Duration::zero()}).Validate().ToString(),
-              HasSubstr("timeout"));
+  const auto refusal = [](ClientOptions options) {
+    options.endpoints.push_back("a:1");
+    return Client::Create(std::move(options)).status().message();
+  };
+  EXPECT_THAT(ClientOptions().Validate().message(), HasSubstr("endpoints is empty"));
+  EXPECT_THAT(refusal({.endpoints = {"a"}}), HasSubstr("\"a\""));
+  EXPECT_THAT(refusal({.endpoints = {"a:1"}}), HasSubstr("a:1 is given twice"));
+  EXPECT_THAT(refusal({.timeout = Duration::zero()}), HasSubstr("timeout"));
+  EXPECT_THAT(refusal({.outcome_time = Duration::max()}), HasSubstr("outcome_time"));
+  EXPECT_THAT(refusal({.read = v1::READ_MODE_BOUNDED}), HasSubstr("read.staleness_max"));
+  EXPECT_THAT(refusal({.read = ReadOptions::AtLeast("?")}), HasSubstr("read.at_least"));
+  EXPECT_THAT(refusal({.prefer = static_cast<Prefer>(3)}), HasSubstr("prefer"));
+  EXPECT_THAT(refusal({.hedge_after = Seconds(-1)}), HasSubstr("hedge_after"));
+  EXPECT_THAT(refusal({.pending_bytes_max = 0}), HasSubstr("pending_bytes_max"));
+  EXPECT_THAT(refusal({.backoff = {.base = Seconds(-1)}}), HasSubstr("backoff.base"));
+  EXPECT_THAT(refusal({.backoff = {.max = Milliseconds(1)}}), HasSubstr("backoff.max"));
+  EXPECT_THAT(refusal({.retry_budget = {.tokens_per_second = -1}}), HasSubstr("retry_budget.tokens_per_second"));
 }
 
 TEST(ClientTest, SaysThatNothingWasCarriedOutWhereNobodyListens) {
@@ -162,8 +175,8 @@ TEST(ClientTest, SaysThatNothingWasCarriedOutWhereNobodyListens) {
   const auto put = (*client)->Put("k", "v");
   EXPECT_FALSE(put.ok());
   EXPECT_FALSE(MayHaveHappened(put.status())) << put.status();
-  EXPECT_THAT(put.status().ToString(), HasSubstr("127.0.0.1:1"));
-  EXPECT_THAT(put.status().ToString(), HasSubstr("the write was not carried out"));
+  EXPECT_THAT(put.status().message(), HasSubstr("127.0.0.1:1"));
+  EXPECT_THAT(put.status().message(), HasSubstr("the write was not carried out"));
 }
 
 // ---- SessionNumbers ----
@@ -183,6 +196,18 @@ TEST(SessionNumbersTest, TheFloorIsTheLowestNumberWithoutAnAnswer) {
   numbers.End(3);
   EXPECT_EQ(numbers.floor(), 4u);
   EXPECT_TRUE(numbers.IsIdle());
+}
+
+TEST(SessionNumbersTest, AHeldNumberLeavesRoomInTheSession) {
+  SessionNumbers numbers;
+  numbers.End(numbers.Take());
+  numbers.Hold(1, kTimeNever);
+  for (uint64_t i = 0; i < SessionNumbers::kHeldSpanMax; ++i) numbers.End(numbers.Take());
+  numbers.ReleaseOld(kNow);
+  EXPECT_EQ(numbers.floor(), 1u);
+  const uint64_t next = numbers.Take();
+  numbers.ReleaseOld(kNow);
+  EXPECT_EQ(numbers.floor(), next);
 }
 
 }  // namespace

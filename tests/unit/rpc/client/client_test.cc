@@ -1,6 +1,6 @@
 // The client against nodes that are silent, or of no use.
 
-#include "rpc/client/client.h"
+#include "decree/client.h"
 
 #include <algorithm>
 #include <atomic>
@@ -15,6 +15,7 @@
 #include <gtest/gtest.h>
 
 #include "paxos/base/posix_clock.h"
+#include "rpc/client/errors.h"
 #include "tests/support/from_text.h"
 #include "tests/unit/rpc/client/fake_node.h"
 
@@ -53,7 +54,7 @@ TEST(ClientTest, ARequestThatIsTooLargeIsNotSent) {
   const auto put = (*client)->Put("a", std::string(4 << 20, 'v'));
   EXPECT_EQ(put.status().code(), absl::StatusCode::kInvalidArgument);
   EXPECT_FALSE(MayHaveHappened(put.status()));
-  EXPECT_THAT(put.status().ToString(), testing::HasSubstr("the request takes 4194312 bytes, more than the 4193280"));
+  EXPECT_THAT(put.status().message(), testing::HasSubstr("the request takes 4194312 bytes, more than the 4193280"));
 }
 
 TEST(ClientTest, ANodeThatLetsNoStreamInIsPassedOver) {
@@ -74,7 +75,7 @@ TEST(ClientTest, AWriteWaitsForASessionForAsLongAsItHas) {
   const auto client = Client::Create({.endpoints = {silent.address()}, .timeout = Milliseconds(1000)});
   const PosixClock clock;
   std::atomic<bool> has_first_ended{false};
-  (*client)->Put(v1::PutRequest(), [&](const StatusOr<v1::PutResponse>& put) {
+  (*client)->Start(v1::PutRequest(), [&](const StatusOr<v1::PutResponse>& put) {
     EXPECT_FALSE(put.ok());
     has_first_ended = true;
   });
@@ -85,7 +86,7 @@ TEST(ClientTest, AWriteWaitsForASessionForAsLongAsItHas) {
   EXPECT_GE(clock.Now() - start, Milliseconds(900));
   EXPECT_TRUE(has_first_ended);
   EXPECT_FALSE(MayHaveHappened(put.status()));
-  EXPECT_THAT(put.status().ToString(), testing::HasSubstr("put: open a session: "));
+  EXPECT_THAT(put.status().message(), testing::HasSubstr("put: open a session: "));
 }
 
 TEST(ClientTest, ASessionIsOpenedAgainForThoseThatStillWait) {
@@ -95,9 +96,9 @@ TEST(ClientTest, ASessionIsOpenedAgainForThoseThatStillWait) {
   std::atomic<int> failed{0};
   std::atomic<int> served{0};
   const auto note = [&](const StatusOr<v1::PutResponse>& put) { put.ok() ? ++served : ++failed; };
-  (*client)->Put(v1::PutRequest(), note);
+  (*client)->Start(v1::PutRequest(), note);
   std::this_thread::sleep_for(std::chrono::milliseconds(600));
-  (*client)->Put(v1::PutRequest(), note);
+  (*client)->Start(v1::PutRequest(), note);
   while (failed == 0) std::this_thread::sleep_for(std::chrono::milliseconds(5));
   node.LetSessionsOpen();
   while (failed + served < 2) std::this_thread::sleep_for(std::chrono::milliseconds(5));
@@ -128,13 +129,13 @@ TEST(ClientTest, ANodeThatIsBusyWithOtherRequestsIsNotTakenForDead) {
   const auto client = *Client::Create(
       {.endpoints = {busy.address(), other.address()}, .timeout = Milliseconds(600), .sessions = false});
   const auto have_one_answered = [&] {
-    client->Put(v1::PutRequest(), [](const StatusOr<v1::PutResponse>&) {});
+    client->Start(v1::PutRequest(), [](const StatusOr<v1::PutResponse>&) {});
     busy.AnswerPut(busy.AwaitBatch().requests(0).id());
     std::this_thread::sleep_for(std::chrono::milliseconds(50));
   };
   have_one_answered();
   std::promise<Status> end;
-  client->Put(v1::PutRequest(), [&](const StatusOr<v1::PutResponse>& put) { end.set_value(put.status()); });
+  client->Start(v1::PutRequest(), [&](const StatusOr<v1::PutResponse>& put) { end.set_value(put.status()); });
   EXPECT_NE(busy.AwaitBatch().requests(0).sent_at_us(), 0u);
   auto ended = end.get_future();
   while (ended.wait_for(Duration::zero()) != std::future_status::ready) have_one_answered();
@@ -153,7 +154,7 @@ TEST(ClientTest, WhatALostLeaderHadIsSentAgainWithinTheBudget) {
                                        .retry_budget = {.tokens_max = 100, .tokens_per_second = 0}});
   std::latch ended(1000);
   for (int i = 0; i < 1000; ++i)
-    client->Put(v1::PutRequest(), [&](const StatusOr<v1::PutResponse>&) { ended.count_down(); });
+    client->Start(v1::PutRequest(), [&](const StatusOr<v1::PutResponse>&) { ended.count_down(); });
   while (lost.requests() + next.requests() < 1000) std::this_thread::sleep_for(std::chrono::milliseconds(5));
   ASSERT_EQ(next.requests(), 0);
   lost.Stop();
@@ -173,8 +174,8 @@ class UselessNodesTest : public testing::Test {
   }
   void Put(int count) {
     for (int i = 0; i < count; ++i) {
-      client_->Put(v1::PutRequest(),
-                   [this](const StatusOr<v1::PutResponse>& put) { put.ok() ? ++served_ : ++failed_; });
+      client_->Start(v1::PutRequest(),
+                     [this](const StatusOr<v1::PutResponse>& put) { put.ok() ? ++served_ : ++failed_; });
     }
   }
   int requests() const { return first_.requests() + second_.requests(); }
@@ -213,7 +214,7 @@ TEST_F(ImpatientTest, WhatHasWaitedInVainIsToldWhy) {
   const auto put = client_->Put("a", "b");
   EXPECT_EQ(put.status().code(), absl::StatusCode::kUnavailable);
   EXPECT_EQ(ErrorDetailOf(put.status()).reason(), v1::ErrorDetail::REASON_ASK_ANOTHER);
-  EXPECT_THAT(put.status().ToString(), testing::HasSubstr("put: no quorum (after "));
+  EXPECT_THAT(put.status().message(), testing::HasSubstr("put: no quorum (after "));
   Put(100);
   std::this_thread::sleep_for(std::chrono::milliseconds(300));
   Put(100);
@@ -228,13 +229,13 @@ TEST(ClientTest, WhatOlderNodesWouldIgnoreIsSentSoThatTheyRefuseIt) {
   const auto client = *Client::Create({.endpoints = {node.address()}, .timeout = Seconds(60), .sessions = false});
   const std::string guarded = "header {guard {key: 'lock'}}";
   const auto ignore = [](const auto&) {};
-  client->Put(FromText<v1::PutRequest>(guarded), ignore);
+  client->Start(FromText<v1::PutRequest>(guarded), ignore);
   EXPECT_EQ(node.AwaitBatch().requests(0).guarded_put().header().guard().key(), "lock");
-  client->Delete(FromText<v1::DeleteRequest>(guarded), ignore);
+  client->Start(FromText<v1::DeleteRequest>(guarded), ignore);
   EXPECT_TRUE(node.AwaitBatch().requests(0).has_guarded_delete());
-  client->CompareAndSwap(FromText<v1::CompareAndSwapRequest>(guarded), ignore);
+  client->Start(FromText<v1::CompareAndSwapRequest>(guarded), ignore);
   EXPECT_TRUE(node.AwaitBatch().requests(0).has_guarded_compare_and_swap());
-  client->Range(FromText<v1::RangeRequest>("prefix: 'a'"), ignore);
+  client->Start(FromText<v1::RangeRequest>("prefix: 'a'"), ignore);
   EXPECT_TRUE(node.AwaitBatch().requests(0).has_range());
 }
 

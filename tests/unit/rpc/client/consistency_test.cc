@@ -1,8 +1,8 @@
-#include "rpc/client/consistency.h"
+#include "decree/consistency.h"
 
 #include <gtest/gtest.h>
 
-#include "rpc/read_options.h"
+#include "rpc/read_modes.h"
 #include "rpc/read_token.h"
 
 namespace decree::rpc {

@@ -1,6 +1,6 @@
 // The client's pipeline against a server that does what the test says.
 
-#include "rpc/client/pipeline.h"
+#include "rpc/client/core/pipeline.h"
 
 #include <atomic>
 #include <chrono>
@@ -13,8 +13,9 @@
 
 #include <grpcpp/create_channel.h>
 
+#include "decree/client.h"
 #include "paxos/base/posix_clock.h"
-#include "rpc/client/client.h"
+#include "rpc/client/errors.h"
 #include "rpc/loop/tag_order.h"
 #include "tests/unit/rpc/client/fake_node.h"
 

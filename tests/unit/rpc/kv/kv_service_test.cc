@@ -9,8 +9,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "decree/read_options.h"
 #include "paxos/base/rare_case.h"
-#include "rpc/read_options.h"
 #include "rpc/read_token.h"
 #include "tests/unit/rpc/served_node.h"
 

@@ -1,0 +1,58 @@
+#include "rpc/cli/update.h"
+
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <chrono>
+#include <cstdio>
+#include <random>
+#include <thread>
+
+#include "absl/cleanup/cleanup.h"
+#include "kv/limits.h"
+#include "rpc/cli/writes.h"
+#include "rpc/client/policy/backoff.h"
+
+namespace decree::rpc::cli {
+namespace {
+
+// What the command prints for this input. That is given as a file, so that neither side has to wait for the other.
+StatusOr<std::string> Filter(const std::string& command, const std::string& input) {
+  const int file = memfd_create("value", 0);
+  if (file < 0) return absl::ErrnoToStatus(errno, "--with");
+  const absl::Cleanup close_file = [file] { close(file); };
+  if (write(file, input.data(), input.size()) != std::ssize(input)) return absl::ErrnoToStatus(errno, "--with");
+  FILE* const pipe = popen(StrCat("exec </dev/fd/", file, "\n", command).c_str(), "re");
+  if (pipe == nullptr) return absl::ErrnoToStatus(errno, "--with");
+  // One byte more than a value may have, so that the error can tell.
+  std::string value(kv::kValueBytesMax + 1, '\0');
+  value.resize(std::fread(value.data(), 1, value.size(), pipe));
+  const int end = pclose(pipe);
+  RETURN_IF_ERROR(kv::CheckValue(value));
+  if (end == 0) return value;
+  const std::string how = WIFEXITED(end) ? StrCat("exited with ", WEXITSTATUS(end)) : "was killed";
+  return absl::AbortedError(StrCat("--with: the command ", how, ", so nothing was written"));
+}
+
+}  // namespace
+
+int Update(Client& client, const Output& output, v1::CompareAndSwapRequest swap, const std::string& command) {
+  const auto deadline = std::chrono::steady_clock::now() + client.options().timeout;
+  Jitter jitter(std::random_device{}());
+  for (int conflicts = 1;; ++conflicts) {
+    const Result<v1::GetResponse> old = client.Get(swap.key());
+    if (!old.ok()) return Fail(output, old.status());
+    StatusOr<std::string> value = Filter(command, old->kv().value());
+    if (!value.ok()) return Fail(output, value.status());
+    swap.set_value(*std::move(value));
+    swap.set_expected_mod_revision(old->kv().mod_revision());
+    const Result<v1::CompareAndSwapResponse> response = client.CompareAndSwap(swap);
+    const bool has_lost = response.ok() && !response->swapped();
+    if (!has_lost || std::chrono::steady_clock::now() >= deadline) return PrintSwap(output, response);
+    std::this_thread::sleep_for(Backoff({.max = Milliseconds(200)}, conflicts, jitter));
+  }
+}
+
+}  // namespace decree::rpc::cli
