@@ -73,7 +73,7 @@ class FakeNode final : public v1::KV::Service {
   }
   void Answer(const v1::ResponseBatch& batch) {
     const std::lock_guard lock(mutex_);
-    stream_->Write(batch);
+    if (stream_ != nullptr) stream_->Write(batch);
   }
   void AnswerPut(uint64_t id) {
     v1::ResponseBatch batch;
@@ -158,6 +158,9 @@ class FakeNode final : public v1::KV::Service {
         came_.notify_all();
       }
     }
+    // The stream ends with this function, so an answer that is being written must be finished first.
+    const std::lock_guard lock(mutex_);
+    if (stream_ == stream) stream_ = nullptr;
     return grpc::Status(grpc::StatusCode::UNAVAILABLE, "broken on purpose");
   }
 
