@@ -69,9 +69,16 @@ TEST_F(ClientRequestTest, OneThatIsInAHurrySendsNoOtherElsewhere) {
   Connect({.endpoints = {other.address()}, .sessions = false});
   FloorOfNextWrite();
   EXPECT_FALSE(client_->Put("k", "v", {.timeout = Milliseconds(5)}).ok());
-  EXPECT_FALSE(client_->Put("k", "v", {.timeout = Milliseconds(5)}).ok());
+  node_.AnswerAll();
+  EXPECT_TRUE(client_->Put("k", "v").ok());
   EXPECT_EQ(other.requests(), 0);
-  // But if nothing is answered for long, that is the node's fault.
+}
+
+TEST_F(ClientRequestTest, ANodeThatAnswersNothingIsLeftThoughAllAreInAHurry) {
+  FakeNode other;
+  other.AnswerAll();
+  Connect({.endpoints = {other.address()}, .sessions = false});
+  FloorOfNextWrite();
   for (int i = 0; i < 2000 && other.requests() == 0; ++i)
     client_->Put("k", "v", {.timeout = Milliseconds(5)}).IgnoreError();
   EXPECT_GT(other.requests(), 0);
