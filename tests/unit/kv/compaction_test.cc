@@ -197,8 +197,12 @@ class CompactionOnDiskTest : public testing::Test {
     std::filesystem::remove_all(path_);
   }
 
-  void Apply(const std::string& command) {
+  // A store that cannot keep up takes no commands, and hands out no removal.
+  void AwaitStore() {
     while (machine_->Pause() == Duration::max()) std::this_thread::sleep_for(Milliseconds(1));
+  }
+  void Apply(const std::string& command) {
+    AwaitStore();
     const paxos::SlotCommands slot{.slot = machine_->applied().Next(), .log_time = {}, .commands = {command}};
     machine_->Apply({&slot, 1}, nullptr);
   }
@@ -238,7 +242,8 @@ TEST_F(CompactionOnDiskTest, TheRoomComesBack) {
 TEST_F(CompactionOnDiskTest, NothingIsMergedForLessThanIsWanted) {
   for (int i = 0; i < 20'000; ++i) Apply(PutCommand(StrCat("key", i % 100), std::string(2000, 'v')));
   Apply(CompactCommand(machine_->state().revision));
-  while (const std::function<void()> step = machine_->TakeRemoval()) step();
+  AwaitStore();
+  for (; const std::function<void()> step = machine_->TakeRemoval(); AwaitStore()) step();
   while (home_->store()->IsFlushing()) std::this_thread::sleep_for(Milliseconds(1));
   EXPECT_EQ(machine_->TakeMerge(64 << 20), nullptr);
   EXPECT_NE(machine_->TakeMerge(16 << 20), nullptr);
