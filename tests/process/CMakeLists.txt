@@ -49,7 +49,7 @@ target_link_libraries(cluster_test PRIVATE decree::client decree::rpc_base decre
 target_compile_options(cluster_test PRIVATE ${decree_test_options})
 add_executable(next_decreed support/next_decreed_main.cc)
 target_link_libraries(next_decreed PRIVATE decree::decreed decree::steady_waits decree_allocator)
-add_dependencies(cluster_test decreed next_decreed slow_sync)
+add_dependencies(cluster_test decreed next_decreed moved_wall_clock slow_sync)
 gtest_discover_tests(cluster_test TEST_PREFIX "cluster/" DISCOVERY_TIMEOUT 60
   PROPERTIES LABELS cluster TIMEOUT 180 RUN_SERIAL TRUE
              ENVIRONMENT "DECREED=$<TARGET_FILE:decreed>")

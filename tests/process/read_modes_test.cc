@@ -214,5 +214,31 @@ TEST_F(ReadModesTest, EachKeepsItsPromiseThroughPausesCutsTransfersAndDeaths) {
   EXPECT_TRUE(verdict.ok) << verdict.problem;
 }
 
+TEST(ReadModesAndClocksTest, EachKeepsItsPromiseWhileWallClocksJump) {
+  ProcessCluster cluster(3, {.has_proxies = true, .has_wrong_clocks = true});
+  Load load(cluster, 6, Load::Reads::kInAllModes);
+  const auto go_on = [&] {
+    const uint64_t before = load.answered();
+    EXPECT_TRUE(WaitFor([&] { return load.answered() > before + 200; }, Seconds(60)));
+  };
+  go_on();
+  // By its wall clock, the lease of this node has an hour to go, and all that it knows is from the future.
+  const uint32_t former = cluster.AwaitLeader();
+  cluster.Isolate(former);
+  cluster.SetWallClock(former, std::chrono::hours(-1));
+  const uint32_t leader = cluster.AwaitLeader(former);
+  cluster.SetWallClock(leader, std::chrono::hours(24 * 365));
+  go_on();
+  const auto client = cluster.NewClientOf(former, Seconds(1));
+  EXPECT_FALSE(client->Get("k").ok());
+  EXPECT_FALSE(client->Get("k", ReadOptions::Bounded(Milliseconds(200))).ok());
+  cluster.Heal();
+  cluster.SetWallClock(leader, std::chrono::hours(-24 * 365));
+  go_on();
+  load.Stop();
+  const check::Verdict verdict = check::CheckHistory(load.history());
+  EXPECT_TRUE(verdict.ok) << verdict.problem;
+}
+
 }  // namespace
 }  // namespace decree::process

@@ -265,9 +265,11 @@ void ProcessCluster::Start(uint32_t node, const std::vector<std::string>& more_a
   arguments.insert(arguments.end(), more_arguments.begin(), more_arguments.end());
   const std::lock_guard lock(pids_mutex_);
   std::vector<std::string> by;
+  const std::string preload = "LD_PRELOAD=" + std::filesystem::path(program_).parent_path().string();
   if (arguments_.has_slow_disks) {
-    const std::string shim = std::filesystem::path(program_).parent_path() / "libslow_sync.so";
-    by = {"/usr/bin/env", "LD_PRELOAD=" + shim, "SYNC_DELAY=" + DelayFile(node)};
+    by = {"/usr/bin/env", preload + "/libslow_sync.so", "SYNC_DELAY=" + DelayFile(node)};
+  } else if (arguments_.has_wrong_clocks) {
+    by = {"/usr/bin/env", preload + "/libmoved_wall_clock.so", "WALL_CLOCK_MOVED_BY=" + ClockFile(node)};
   }
   nodes_[node - 1].pid = Spawn(arguments, DataDirectory(node) + ".log", by);
   pids_[nodes_[node - 1].pid] = node;
@@ -306,6 +308,11 @@ void ProcessCluster::DelaySyncs(uint32_t node, Duration delay) const {
   const std::string next = DelayFile(node) + ".next";
   std::ofstream(next) << std::chrono::duration_cast<std::chrono::microseconds>(delay).count();
   std::filesystem::rename(next, DelayFile(node));
+}
+
+void ProcessCluster::SetWallClock(uint32_t node, std::chrono::seconds ahead) const {
+  CHECK(arguments_.has_wrong_clocks && !arguments_.has_slow_disks);
+  std::ofstream(ClockFile(node)) << ahead.count();
 }
 
 // ---- Links ----

@@ -45,6 +45,8 @@ class ProcessCluster {
     bool has_proxies = false;
     // See `DelaySyncs`.
     bool has_slow_disks = false;
+    // See `SetWallClock`. Not with slow disks.
+    bool has_wrong_clocks = false;
   };
 
   // Formats the nodes and starts them all.
@@ -75,6 +77,8 @@ class ProcessCluster {
 
   // From now on each sync of a node's files takes so much longer. With slow disks only.
   void DelaySyncs(uint32_t node, Duration delay) const;
+  // From now on a node's wall clock is so far ahead, or behind. With wrong clocks only.
+  void SetWallClock(uint32_t node, std::chrono::seconds ahead) const;
 
   // A client of all nodes, or of one.
   std::unique_ptr<Client> NewClient(Duration timeout = Seconds(5)) const;
@@ -135,6 +139,8 @@ class ProcessCluster {
               const std::vector<std::string>& by = {}) const;
   // What syncs wait for, see `DelaySyncs`.
   std::string DelayFile(uint32_t node) const { return DataDirectory(node) + ".sync_delay"; }
+  // See `SetWallClock`.
+  std::string ClockFile(uint32_t node) const { return DataDirectory(node) + ".wall_clock"; }
 
   const Arguments arguments_;
   const uint32_t members_;

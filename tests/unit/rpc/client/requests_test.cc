@@ -306,6 +306,24 @@ TEST_F(HedgeTest, TheFirstAnswerCounts) {
   EXPECT_EQ(client_->consistency().token(), "9-abcdef");
 }
 
+TEST_F(HedgeTest, ItGoesToTheLeaderFirst) {
+  Connect({.endpoints = {second_.address(), third_.address()},
+           .attempt_timeout = Seconds(600),
+           .sessions = false,
+           .prefer = Prefer::kSpread,
+           .retry_budget = {.tokens_max = 1, .tokens_per_second = 0}});
+  FloorOfNextWrite();  // shows that the first node leads
+  for (FakeNode* node : {&second_, &third_, &node_}) {
+    Future<v1::GetResponse> get = client_->Async(v1::GetRequest());
+    Answer(*node, "get {}");
+    ASSERT_TRUE(get.Get().ok());
+  }
+  client_->Async(v1::GetRequest(), {.read = ReadOptions::Any()});
+  while (node_.requests() + second_.requests() + third_.requests() < 6) std::this_thread::sleep_for(Milliseconds(1));
+  EXPECT_EQ(second_.requests(), 2) << "it was its turn";
+  EXPECT_EQ(node_.requests(), 3);
+}
+
 TEST_F(HedgeTest, NoneIsSentBeyondTheBudgetOrForAReadThatNeedsTheLeader) {
   Connect({.endpoints = {second_.address()},
            .attempt_timeout = Seconds(600),
