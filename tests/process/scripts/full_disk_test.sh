@@ -36,13 +36,18 @@ expect 0 cluster up --base-port "$port" --config "$work/options.toml"
 head -c 900000 /dev/zero | tr '\0' x >"$work/value"
 acknowledged=()
 for ((i = 0; i < 1000; i++)); do
-  { echo -n "$i"; cat "$work/value"; } | decree --timeout 3s put "key$i" - >/dev/null 2>"$work/err" || break
-  acknowledged+=("$i")
+  if { echo -n "$i"; cat "$work/value"; } | decree --timeout 3s put "key$i" - >/dev/null 2>"$work/err"; then
+    acknowledged+=("$i")
+    continue
+  fi
+  # Room may come back a moment later, when a log is trimmed or tables are merged.
+  decree health >"$work/out" && code=0 || code=$?
+  [ "$code" -ne 1 ] || break
 done
-[ "${#acknowledged[@]}" -lt 1000 ] || fail "the disks are never full"
+[ "$i" -lt 1000 ] || fail "the disks are never full"
 [ "${#acknowledged[@]}" -gt 20 ] || fail "only ${#acknowledged[@]} writes before the disks were full: $(cat "$work/err")"
 says "the disk of n[123] lacks [0-9]* MiB of room at .*nodes/n[123]"
-expect 1 decree health && says "n[123] leads, and refuses all writes"
+says "n[123] leads, and refuses all writes"
 for n in 1 2 3; do
   expect 0 decree --endpoints "127.0.0.1:$((port + n - 1))" get --read stale key0 && says "^0xxx"
 done
