@@ -130,7 +130,14 @@ class Scans::Scan : public std::enable_shared_from_this<Scan<Request, Response>>
 class Scans::RangeScan final : public Scan<v1::RangeRequest, v1::RangeResponse> {
  public:
   RangeScan(Scans& scans, RangeCall call, const Assurance& assurance, SendPart send_part)
-      : Scan(scans, std::move(call), assurance), send_part_(std::move(send_part)) {}
+      : Scan(scans, std::move(call), assurance), send_part_(std::move(send_part)) {
+    // The whole range is sorted again for each page, so a single request must not ask for thousands of them.
+    constexpr uint32_t kSortedPageBytesMin = 64 << 10;
+    v1::RangeRequest& request = call_->request();
+    if (send_part_ != nullptr && request.sort() != v1::RangeRequest::SORT_KEY && request.page_bytes() != 0) {
+      request.set_page_bytes(std::max(request.page_bytes(), kSortedPageBytesMin));
+    }
+  }
 
  private:
   size_t Weight() const override { return may_be_short_ ? 1 : kPageWeight; }

@@ -84,6 +84,22 @@ TEST(RangeTest, APageHoldsAMebibyteAndOneKeyAtLeast) {
   EXPECT_EQ(pages, 4);
 }
 
+TEST(RangeTest, AStreamDoesNotSortAllAgainForEachKey) {
+  ProcessCluster cluster(1);
+  const auto client = cluster.NewClient(Seconds(30));
+  for (int i = 0; i < 20; ++i) ASSERT_TRUE(client->Put(StrCat(i), "v").ok());
+  v1::RangeRequest request;
+  request.set_page_bytes(1);
+  const auto keys_of_streamed_page = [&] {
+    RangeReader reader(*client, request);
+    EXPECT_TRUE(reader.Next().ok());  // The first page is a call of its own.
+    return reader.Next().value()->kvs_size();
+  };
+  EXPECT_EQ(keys_of_streamed_page(), 1);
+  request.set_sort(v1::RangeRequest::SORT_VERSION);
+  EXPECT_EQ(keys_of_streamed_page(), 19);
+}
+
 TEST(RangeTest, WrongRequestsAreRefused) {
   ProcessCluster cluster(3);
   cluster.AwaitLeader();
