@@ -15,7 +15,8 @@
 namespace decree::kv {
 namespace {
 
-// A session's id is its position in the log: the slot, with the index within the slot in the lowest bits.
+// A session's id is its position in the log: the slot, with the index within the slot in the lowest bits. To that comes
+// a number that tells the cluster from others, whose logs have the same positions.
 constexpr int kIndexBits = 20;
 // Slots that may cause this much work (operations/needs.h) are not applied together, however small they are.
 constexpr size_t kMuchWork = 1 << 20;
@@ -314,7 +315,7 @@ void StateMachine::Compact(const v1::CompactOperation& compact, v1::CommandResul
 void StateMachine::OpenSession(const v1::Command& command, const Position& position, Overlay& overlay,
                                v1::CommandResult& result) {
   CHECK_LT(position.index, 1u << kIndexBits) << "slot " << position.slot;
-  const uint64_t session = position.slot.value() << kIndexBits | position.index;
+  const uint64_t session = command.open_session().id_base() + (position.slot.value() << kIndexBits | position.index);
   if (sessions_.Open(session, command.open_session(), state_.log_time, overlay)) {
     result.set_session(session);
   } else {

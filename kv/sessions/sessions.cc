@@ -94,6 +94,8 @@ Status Sessions::LoadBlock(uint64_t id, uint64_t first, std::string_view bytes) 
 }
 
 bool Sessions::Open(uint64_t session, const v1::OpenSessionOperation& operation, paxos::LogTime now, Overlay& overlay) {
+  // Ids can meet where commands name different bases, as during an upgrade. The client's next attempt gets another.
+  if (session == 0 || sessions_.contains(session)) return false;
   if (!limits_.has_value()) {
     limits_ = FromWire(operation.limits());
     CHECK(limits_.has_value()) << "the command was checked";

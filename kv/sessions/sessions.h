@@ -80,7 +80,8 @@ class Sessions {
   // Reads the table from the store.
   static StatusOr<Sessions> Load(const Store& store);
 
-  // Adds a session. If the table is full, another session is evicted (session_owners.h); false if none can be.
+  // Adds a session. If the table is full, another session is evicted (session_owners.h); false if none can be, or
+  // if the id is taken.
   bool Open(uint64_t session, const v1::OpenSessionOperation& operation, paxos::LogTime now, Overlay& overlay);
   // False if there is no such session.
   bool Close(uint64_t session, paxos::LogTime now, Overlay& overlay);

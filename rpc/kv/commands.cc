@@ -207,6 +207,7 @@ v1::Command MakeCommand(v1::OutcomeRequest& request) {
 }
 
 uint32_t LevelOf(const v1::Command& command) {
+  if (command.open_session().id_base() != 0) return paxos::kOwnSessionsLevel;
   if (command.has_txn()) return paxos::kTransactionsLevel;
   const bool is_of_first = !command.has_guard() && command.operation_case() <= v1::Command::kCompact;
   return is_of_first ? paxos::FeatureLevel().number : paxos::kGuardsLevel;

@@ -167,9 +167,28 @@ void KvService::Serve(CallPtr<Request, Response> call) {
   ServeWrite(call, MakeCommand(call->request()));
 }
 
+void KvService::Serve(CallPtr<v1::OpenSessionRequest, v1::OpenSessionResponse> call) {
+  if (leadership_.ClusterId() != 0) return OpenSession(call);
+  const std::optional<Duration> time_left = LetIn(*call, OkStatus());
+  if (!time_left.has_value()) return;
+  // The cluster has begun, and has its id, by the time that a read may be served.
+  reader_.Start({.time_left = *time_left}, [this, call](const std::optional<Failure>& failure, const Assurance&) {
+    failure.has_value() ? call->Fail(leadership_.NoLeader(kNotCarriedOut)) : OpenSession(call);
+  });
+}
+
+void KvService::OpenSession(const CallPtr<v1::OpenSessionRequest, v1::OpenSessionResponse>& call) {
+  // Ids stay below 2^53 for long, so that readers of JSON do not round them.
+  constexpr int kUnusedBits = 12;
+  v1::Command command = MakeCommand(call->request());
+  v1::OpenSessionOperation& open = *command.mutable_open_session();
+  open.set_owner(ClientOf(call->caller()));
+  if (leadership_.Level() >= paxos::kOwnSessionsLevel) open.set_id_base(leadership_.ClusterId() >> kUnusedBits);
+  ServeWrite(call, std::move(command));
+}
+
 template <typename Request, typename Response>
 void KvService::ServeWrite(const CallPtr<Request, Response>& call, v1::Command command) {
-  if (command.has_open_session()) command.mutable_open_session()->set_owner(ClientOf(call->caller()));
   const std::optional<Duration> time_left = LetIn(*call, Check(command));
   if (!time_left.has_value()) return;
   const std::optional<Duration> wait_in_stream = call->WaitInStream();

@@ -82,7 +82,9 @@ class KvService {
   void Serve(HistoryCall call);
   void Serve(TxnCall call);
   void Serve(OutcomeCall call);
+  void Serve(CallPtr<v1::OpenSessionRequest, v1::OpenSessionResponse> call);
 
+  void OpenSession(const CallPtr<v1::OpenSessionRequest, v1::OpenSessionResponse>& call);
   template <typename Request, typename Response>
   void ServeWrite(const CallPtr<Request, Response>& call, v1::Command command);
   // Calls `answer` with an `Assurance` as soon as the state may be read, or fails the call.

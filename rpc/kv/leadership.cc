@@ -20,10 +20,12 @@ NodeId Leadership::LiveLeader() const {
 
 bool Leadership::MayHelpSoon() const { return !replica().is_halted() && !replica().IsCutOff(loop_.Now()); }
 
-uint32_t Leadership::ClusterTag() const {
+uint64_t Leadership::ClusterId() const {
   if (cluster_id_ == 0) cluster_id_ = replica().meeting().ClusterId();
-  return ReadToken::TagOf(cluster_id_);
+  return cluster_id_;
 }
+
+uint32_t Leadership::ClusterTag() const { return ReadToken::TagOf(ClusterId()); }
 
 Failure Leadership::WithLeader(Failure failure) const {
   if (failure.detail.leader() == 0) AddLeader(replica(), failure);

@@ -30,6 +30,8 @@ class Leadership {
   bool MayServe() const { return replica().may_serve(); }
   // The feature level that is known to be chosen. It holds for whatever is proposed from now on, by any node.
   uint32_t Level() const { return replica().configuration().level.number; }
+  // 0 until the cluster has begun.
+  uint64_t ClusterId() const;
   // Names the cluster in tokens, once it has begun.
   uint32_t ClusterTag() const;
 

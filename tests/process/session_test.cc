@@ -4,6 +4,7 @@
 
 #include <future>
 #include <thread>
+#include <vector>
 
 #include <gtest/gtest.h>
 
@@ -103,6 +104,26 @@ TEST(SessionTest, CountersThroughKillsCountEachIncrementOnce) {
   EXPECT_EQ(client->Get("swaps")->kv().value(), std::to_string(kSteps));
   EXPECT_EQ(client->Get("puts")->kv().version(), static_cast<uint64_t>(kSteps));
   EXPECT_TRUE(cluster.AwaitAgreement());
+}
+
+// As when a cluster is founded anew or restored while its clients go on. The same commands take the same places in both
+// logs, and the first ones arrive before the nodes have met.
+TEST(SessionTest, ThoseOfAnotherClusterAreUnknown) {
+  constexpr int kSessions = 10;
+  std::vector<uint64_t> former;
+  {
+    ProcessCluster cluster(3);
+    RawClient client(cluster.Endpoint(1));
+    for (int i = 0; i < kSessions; ++i) former.push_back(client.OpenSession());
+  }
+  ProcessCluster cluster(3);
+  RawClient client(cluster.Endpoint(1));
+  for (int i = 0; i < kSessions; ++i) client.OpenSession();
+  for (const uint64_t session : former) {
+    v1::PutResponse response;
+    EXPECT_FALSE(client.Put(session, 1, 1, "a", response).ok());
+    EXPECT_EQ(client.detail().reason(), v1::ErrorDetail::REASON_SESSION_UNKNOWN);
+  }
 }
 
 // The verdict is the state machine's, which another attempt would not change.

@@ -34,6 +34,8 @@ void SimClient::OpenSession() {
   auto errand = std::make_shared<Errand>();
   // Some clients are one owner.
   errand->command.mutable_open_session()->set_owner(StrCat("owner", id_ / 2));
+  // Some are opened as before an upgrade.
+  errand->command.mutable_open_session()->set_id_base(id_ % 2 == 0 ? 0 : 0xc'1057'e12a'b1e5);
   *errand->command.mutable_open_session()->mutable_limits() = kv::ToWire(world_.swarm.sessions);
   errand->give_up = world_.queue.now() + kErrandMax;
   errand->done = [this](const WriteAnswer* answer) { OnSessionOpened(answer); };

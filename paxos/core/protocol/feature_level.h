@@ -31,9 +31,11 @@ inline constexpr uint32_t kPipeliningLevel = 2;
 inline constexpr uint32_t kGuardsLevel = 3;
 // Since 0.4.0: it has transactions, and so keys that were set at a sub-revision other than 0.
 inline constexpr uint32_t kTransactionsLevel = 4;
+// Since 0.8.0: the ids of its sessions differ from those that any other cluster gives.
+inline constexpr uint32_t kOwnSessionsLevel = 5;
 
 // What this program speaks: all levels up to this one.
-inline constexpr uint32_t kSpokenLevel = kTransactionsLevel;
+inline constexpr uint32_t kSpokenLevel = kOwnSessionsLevel;
 
 // kFailedPrecondition: what to install where the cluster has come to this level, and the program is too old for it.
 Status NeedsNewerVersion(const FeatureLevel& level);

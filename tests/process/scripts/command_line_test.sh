@@ -364,9 +364,9 @@ expect 0 decree alarm clear && says "no alarms"
 expect 2 decree alarm
 
 # ---- Upgrades ----
-expect 0 decree upgrade finish --dry-run && says "Nothing was changed" && says "speaks feature level 4"
-expect 0 decree upgrade finish && says "Every member speaks feature level 4"
-expect 0 decree upgrade finish --json && says '"feature_level":4'
+expect 0 decree upgrade finish --dry-run && says "Nothing was changed" && says "speaks feature level 5"
+expect 0 decree upgrade finish && says "Every member speaks feature level 5"
+expect 0 decree upgrade finish --json && says '"feature_level":5'
 expect 2 decree upgrade
 
 # ---- One command takes one slot of the log ----

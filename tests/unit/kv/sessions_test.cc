@@ -65,6 +65,18 @@ TEST_F(SessionsTest, IdsComeFromThePlaceInTheLog) {
   EXPECT_EQ(Open(), 2u << 20);
 }
 
+TEST_F(SessionsTest, IdsAreCountedFromTheClustersBaseAndNeverShared) {
+  const auto open_from = [&](uint64_t base) {
+    v1::Command command = ParseCommand(OpenSessionCommand()).value();
+    command.mutable_open_session()->set_id_base(base);
+    return kv_.ApplyOne(command.SerializeAsString());
+  };
+  EXPECT_EQ(open_from(1 << 20).session(), 2u << 20);
+  EXPECT_EQ(open_from(0).refusal(), CommandResult::REFUSAL_TOO_MANY_SESSIONS);
+  EXPECT_EQ(open_from(-(uint64_t{3} << 20)).refusal(), CommandResult::REFUSAL_TOO_MANY_SESSIONS) << "0 is no id";
+  EXPECT_EQ(open_from(0).session(), 4u << 20);
+}
+
 TEST_F(SessionsTest, ARepeatedRequestIsAnsweredAsBeforeAndNotCarriedOutAgain) {
   const uint64_t session = Open();
   const CommandResult first = Put(session, 1, 1, "k", "a");
