@@ -55,7 +55,7 @@ for node in 1 2 3; do
   echo "$line, and $(start "$node") ms after it was killed"
 done
 
-"$bin/decree" del --prefix '' --yes
+"$bin/decree" del --range '\x00' '' --yes
 "$bin/decree" compact
 sleep 30
 echo "30 s after all keys were deleted: $(sizes)"

@@ -80,6 +80,7 @@ std::string AddressProblem(std::string_view text) {
   if (const size_t scheme = text.find("://"); scheme != std::string_view::npos) {
     return StrCat(quoted, ": leave out ", std::string(text.substr(0, scheme + 3)), "; an address is HOST:PORT");
   }
+  if (text.find(',') != std::string_view::npos) return StrCat(quoted, " is a list; give each address by itself");
   if (colon == std::string_view::npos) return StrCat(quoted, " has no port; an address is HOST:PORT");
   if (host.empty() || host == "[]") return StrCat(quoted, " has no host; an address is HOST:PORT");
   if (!host.starts_with('[') && host.find(':') != std::string::npos) {

@@ -2,8 +2,10 @@
 
 #include <signal.h>
 
+#include <algorithm>
 #include <iostream>
 #include <optional>
+#include <random>
 #include <string>
 #include <vector>
 
@@ -69,6 +71,8 @@ int Main(int argc, char** argv) {
   options.endpoints = arguments.endpoints;
   options.timeout = arguments.timeout;
   options.prefer = PreferenceNamed(arguments.prefer);
+  // Each run is a new client, which would begin with the same node.
+  if (options.prefer == Prefer::kSpread) std::ranges::shuffle(options.endpoints, std::random_device());
   options.read.monotonic = false;  // Each read is as --read says.
   options.sessions = arguments.has_session;
   Result<std::unique_ptr<Client>> client = Client::Create(std::move(options));

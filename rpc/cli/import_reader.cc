@@ -58,6 +58,9 @@ StatusOr<ImportReader::KeyAndValue> ImportReader::Parse(const std::string& text)
     return absl::InvalidArgumentError(
         "it ends in CR LF, as files of Windows do; remove the CR, or write it as \\x0d if the value has it");
   }
+  if (text.starts_with("{\"") && text.find('\t') == std::string::npos) {
+    return absl::InvalidArgumentError("it is JSON, and not of the form KEY<TAB>VALUE; export without --json");
+  }
   ASSIGN_OR_RETURN(KeyAndValue parsed, ParseLine(text));
   RETURN_IF_ERROR(kv::CheckKey(parsed.first));
   RETURN_IF_ERROR(kv::CheckValue(parsed.second));
@@ -72,7 +75,8 @@ void ImportReader::ReadRemark(const std::string& text) {
 Status ImportReader::CheckComplete() const {
   if (!has_header_ || keys_at_end_ == keys_) return OkStatus();
   return absl::DataLossError(keys_at_end_.has_value()
-                                 ? StrCat("this export had ", *keys_at_end_, " keys, and the file has ", keys_)
+                                 ? StrCat("this export had ", *keys_at_end_, " keys, and the file has ", keys_,
+                                          "; if you have edited it, remove its first line")
                                  : StrCat("this export has no last line \"", EndLine(keys_), "\": it was cut off"));
 }
 

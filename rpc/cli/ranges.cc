@@ -40,6 +40,7 @@ void PrintKeyAndValue(const Output& output, const KeyView& kv) {
 struct Count {
   uint64_t keys = 0;
   uint64_t revision = 0;
+  std::string token;
 };
 
 // In parts, so that no request takes longer than it may, however many keys there are.
@@ -50,7 +51,7 @@ StatusOr<Count> CountKeys(Client& client, v1::RangeRequest range) {
   for (Count count;;) {
     range.set_limit(static_cast<uint32_t>(std::min(kPartKeys, limit - count.keys)));
     ASSIGN_OR_RETURN(const v1::RangeResponse part, client.Range(range));
-    count = {.keys = count.keys + part.count(), .revision = part.revision()};
+    count = {.keys = count.keys + part.count(), .revision = part.revision(), .token = part.header().token()};
     if (count.keys >= limit || !ContinueAfter(part, range)) return count;
   }
 }
@@ -59,7 +60,7 @@ int PrintCount(Client& client, const Output& output, v1::RangeRequest range) {
   const StatusOr<Count> count = CountKeys(client, std::move(range));
   if (!count.ok()) return Fail(output, count.status());
   if (output.json) {
-    PrintJson(std::cout, {{"count", count->keys}, {"revision", count->revision}});
+    PrintJson(std::cout, {{"count", count->keys}, {"revision", count->revision}, {"token", count->token}});
   } else {
     std::cout << count->keys << '\n';
   }
@@ -135,6 +136,8 @@ class Deletion {
 
   uint64_t deleted() const { return deleted_; }
   uint64_t parts() const { return parts_; }
+  // Of the last part.
+  const v1::ResponseHeader& header() const { return header_; }
 
  private:
   // Lets the part end where the budget does, if that is what the error is about.
@@ -150,6 +153,7 @@ class Deletion {
 
   void Note(const v1::DeleteRangeResponse& response, bool is_last) {
     refusals_ = 0;
+    header_ = response.header();
     deleted_ += response.deleted();
     if (response.deleted() > 0) ++parts_;
     for (const v1::KeyValue& kv : response.previous()) PrintKeyAndValue(output_, ViewOf(kv));
@@ -165,6 +169,7 @@ class Deletion {
   int refusals_ = 0;  // of this part
   uint64_t deleted_ = 0;
   uint64_t parts_ = 0;
+  v1::ResponseHeader header_;
   Progress progress_{"keys deleted"};
 };
 
@@ -219,7 +224,9 @@ int DeleteRange(Client& client, const Output& output, v1::DeleteRangeRequest req
     return InterruptedBy() == 0 ? code : kInterrupted + InterruptedBy();
   }
   if (output.json) {
-    PrintJson(std::cout, {{"deleted", deletion.deleted()}, {"parts", deletion.parts()}});
+    nlohmann::json object = ToJson(deletion.header());
+    object.update({{"deleted", deletion.deleted()}, {"parts", deletion.parts()}});
+    PrintJson(std::cout, object);
   } else {
     std::cout << "deleted " << CountText(deletion.deleted());
     if (deletion.parts() > 1) std::cout << ", in " << deletion.parts() << " parts: too much for one revision";

@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <chrono>
 #include <cstdio>
+#include <iostream>
 #include <random>
 #include <thread>
 
@@ -50,7 +51,11 @@ int Update(Client& client, const Output& output, v1::CompareAndSwapRequest swap,
     swap.set_expected_mod_revision(old->kv().mod_revision());
     const Result<v1::CompareAndSwapResponse> response = client.CompareAndSwap(swap);
     const bool has_lost = response.ok() && !response->swapped();
-    if (!has_lost || std::chrono::steady_clock::now() >= deadline) return PrintSwap(output, response);
+    if (!has_lost) return PrintSwap(output, response);
+    if (std::chrono::steady_clock::now() >= deadline) {
+      if (!output.json) std::cerr << "decree: other writes came first, " << conflicts << " times, until --timeout\n";
+      return PrintSwap(output, response);
+    }
     std::this_thread::sleep_for(Backoff({.max = Milliseconds(200)}, conflicts, jitter));
   }
 }

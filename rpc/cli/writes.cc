@@ -1,5 +1,7 @@
 #include "rpc/cli/writes.h"
 
+#include <unistd.h>
+
 #include <iostream>
 #include <utility>
 
@@ -42,7 +44,7 @@ int PrintCompared(const Output& output, const Response& response, bool done, jso
   } else if (response.has_current()) {
     const v1::KeyValue& current = response.current();
     std::cerr << "decree: refused, the key is not as expected: version " << current.version() << ", mod revision "
-              << current.mod_revision() << ", value:\n";
+              << current.mod_revision() << (isatty(STDOUT_FILENO) != 0 ? ", value:\n" : "\n");
     PrintValue(current.value());
   } else if (response.current_omitted()) {
     std::cerr << "decree: refused, the key is not as expected; what it holds " << kNotTold;

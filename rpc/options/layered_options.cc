@@ -207,9 +207,12 @@ std::string LayeredOptions::SourceOf(const Entry& entry) const {
 
 int LayeredOptions::Refuse(std::string_view text, std::ostream& err) const {
   err << app_.get_name() << ": " << text << '\n';
+  const std::vector<std::string> at_fault = NamedIn(text.substr(0, text.find(';')));
   for (const std::string& name : NamedIn(text)) {
     const Entry* const entry = Find(name);
-    if (entry != nullptr) err << "  --" << name << " is " << SourceOf(*entry) << '\n';
+    // Advice follows the semicolon, and may name an option that nobody has thought of.
+    if (entry == nullptr || (entry->option->count() == 0 && std::ranges::count(at_fault, name) == 0)) continue;
+    err << "  --" << name << " is " << SourceOf(*entry) << '\n';
   }
   return kWrongUsage;
 }

@@ -1,5 +1,6 @@
 #include "rpc/options/read_option.h"
 
+#include <cctype>
 #include <string>
 #include <utility>
 
@@ -28,8 +29,12 @@ StatusOr<ReadOptions> ParseRead(const std::string& text, TokenFrom token_from) {
   }
   if (text.starts_with("bounded=")) {
     ASSIGN_OR_RETURN(const Duration bound, ParseDuration(argument));
-    if (bound >= std::chrono::microseconds(1)) return ReadOptions::Bounded(bound);
-    return absl::InvalidArgumentError("the bound must be above 0; a read that misses nothing is linearizable");
+    if (bound < std::chrono::microseconds(1)) {
+      return absl::InvalidArgumentError("the bound must be above 0; a read that misses nothing is linearizable");
+    }
+    // Other durations may go without. Here seconds in place of milliseconds would never be noticed.
+    if (std::isalpha(static_cast<unsigned char>(argument.back())) != 0) return ReadOptions::Bounded(bound);
+    return absl::InvalidArgumentError(StrCat("the bound needs a unit, such as ", argument, "ms"));
   }
   return absl::InvalidArgumentError(StrCat("\"", text, "\" is not allowed; allowed is ", Allowed(token_from)));
 }

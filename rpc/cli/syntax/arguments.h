@@ -42,7 +42,8 @@ struct Arguments {
   std::string peer_address;
   std::string client_address;
   v1::ChangeMembersRequest change;
-  // A session takes two slots of the log beside those of its writes, which is worth it for many.
+  // A session takes two slots of the log beside those of its writes, which is worth it for many, and for one that
+  // must not be carried out twice.
   bool has_session = false;
   std::function<int(Client&)> run;
 };

@@ -23,10 +23,9 @@ void AddCompact(CLI::App& app, Arguments& arguments) {
 }
 
 void AddOutcome(CLI::App& app, Arguments& arguments) {
-  CLI::App* const outcome =
-      AddCommand(app, "outcome",
-                 "Tells what became of a write that has a session, as those of import; its error names both numbers",
-                 {"decree outcome 4194304 17", "decree outcome 4194304 17 --settle"});
+  CLI::App* const outcome = AddCommand(
+      app, "outcome", "Tells what became of a write that may have been carried out; its error names both numbers",
+      {"decree outcome 4194304 17", "decree outcome 4194304 17 --settle"});
   outcome->add_option("SESSION", arguments.session, "The first number")->required()->check(AtLeast(1));
   outcome->add_option("NUMBER", arguments.number, "The second")->required()->check(AtLeast(1));
   outcome->add_flag("--settle", arguments.settle,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <concepts>
 #include <limits>
 #include <memory>
 #include <utility>
@@ -25,7 +26,8 @@ template <typename Number>
 Number ParseDecimal(const std::string& option, const std::string& text) {
   Number number = 0;
   const char* const end = text.data() + text.size();
-  const std::from_chars_result parsed = std::from_chars(text.data(), end, number);
+  const bool has_plus = text.starts_with('+') && !text.starts_with("+-");
+  const std::from_chars_result parsed = std::from_chars(text.data() + (has_plus ? 1 : 0), end, number);
   if (parsed.ec == std::errc() && parsed.ptr == end) return number;
   using Limits = std::numeric_limits<Number>;
   throw CLI::ValidationError(option,
@@ -70,7 +72,8 @@ template <typename Request>
 CLI::Option_group* AddExpectation(CLI::App& command, Request& request, const char* how_many) {
   CLI::Option_group* const group = command.add_option_group("expected", how_many);
   group->add_option_function<std::string>(
-      "--expect", [&request](const std::string& value) { request.set_expected_value(value); }, "The value that it has");
+      "--expect", [&request](const std::string& value) { request.set_expected_value(value); },
+      "The value that it has, without escapes");
   AddField(*group, "--expect-version", request, &Request::set_expected_version, "Its version; 0: there is no such key");
   AddField(*group, "--expect-revision", request, &Request::set_expected_mod_revision,
            "The revision of its last change");
@@ -101,9 +104,15 @@ Request Completed(const Arguments& arguments, Request request) {
   return request;
 }
 
+// Whether somebody who does not know if it was carried out can just run it again.
+template <typename Request>
+constexpr bool kMayBeRepeated = std::same_as<Request, v1::PutRequest> || std::same_as<Request, v1::MaxRequest> ||
+                                std::same_as<Request, v1::MinRequest>;
+
 // Makes the write the command that is run.
 template <typename Request>
 void RunWrite(Arguments& arguments, const Request& request) {
+  arguments.has_session = !kMayBeRepeated<Request>;
   arguments.run = [&arguments, request = Completed(arguments, request)](Client& client) mutable {
     StatusOr<std::string> value = ReadValue(arguments.value);
     if (!value.ok()) return Fail(arguments.output, value.status());
@@ -129,7 +138,7 @@ void AddPut(CLI::App& app, Arguments& arguments) {
                                    {"decree put colour blue", "date | decree put started -",
                                     "decree put lock \"$HOSTNAME\" --if-absent", "decree put plan b --guard lock@17"});
   AddKey(*put, arguments.key, "Up to 4,096 bytes")->required();
-  put->add_option("VALUE", arguments.value, "\"-\": from standard input")->required();
+  put->add_option("VALUE", arguments.value, "As it stands, without escapes; \"-\": from standard input")->required();
   AddGuard(*put, arguments);
   CLI::Option* const previous = AddPrevious(*put, arguments);
   const CLI::Option* const if_absent = put->add_flag("--if-absent")
@@ -157,7 +166,7 @@ void AddCompareAndSwap(CLI::App& app, Arguments& arguments) {
       expected->add_option("--with")
           ->description(
               "In place of NEW: a shell command that reads the value and prints the new one, byte for byte; it is run "
-              "again if another write comes first, until --timeout")
+              "again if another write comes first, unless --timeout has passed by then")
           ->type_name("COMMAND");
   expected->require_option(1);
   cas->callback([&arguments, shared_request, value, with] {
@@ -202,10 +211,10 @@ void AddAppend(CLI::App& app, Arguments& arguments) {
 }
 
 void AddDelete(CLI::App& app, Arguments& arguments) {
-  CLI::App* const del = AddCommand(
-      app, "del", "Deletes keys, one that is as expected, or all of a range",
-      {"decree del colour", "decree del lock --expect \"$HOSTNAME\"", "decree del --prefix users/alice/ --yes",
-       "decree del --range log/2024 log/2026", "decree list users/alice/ --keys-only | xargs -r -d '\\n' decree del"});
+  CLI::App* const del = AddCommand(app, "del", "Deletes keys, one that is as expected, or all of a range",
+                                   {"decree del colour", "decree del lock --expect \"$HOSTNAME\"",
+                                    "decree del --prefix users/alice/ --yes", "decree del --range log/2024 log/2026",
+                                    "decree list users/alice/ --keys-only | xargs -r -d '\\n' decree del --"});
   const auto range = std::make_shared<v1::DeleteRangeRequest>();
   const auto compared = std::make_shared<v1::CompareAndDeleteRequest>();
   const CLI::Option* const keys = AddKeys(*del, arguments.keys);
@@ -220,6 +229,11 @@ void AddDelete(CLI::App& app, Arguments& arguments) {
     if ((keys->count() > 0) == is_range) {
       throw CLI::ValidationError("del", "give either KEY, one or several, or --prefix or --range");
     }
+    // A variable of a script that was left empty must not stand for all keys.
+    if (is_range && range->prefix().empty() && range->first().empty() && range->end().empty()) {
+      throw CLI::ValidationError("del", "the range has no bounds; for all keys, write --range '\\x00' ''");
+    }
+    arguments.has_session = is_range || expected->count_all() > 0;
     if (expected->count_all() > 0) {
       if (keys->count() != 1) throw CLI::ValidationError("del", "an expectation is for exactly one KEY");
       arguments.key = keys->results().front();
@@ -228,7 +242,6 @@ void AddDelete(CLI::App& app, Arguments& arguments) {
       };
       return;
     }
-    arguments.has_session = is_range;
     arguments.run = [=, &arguments](Client& client) {
       return is_range ? DeleteRange(client, arguments.output, Completed(arguments, *range), arguments.is_sure)
                       : Delete(client, arguments.output, Completed(arguments, v1::DeleteRequest()), keys->results());
@@ -252,6 +265,7 @@ void AddTxn(CLI::App& app, Arguments& arguments) {
       ->check(Between(1, kv::kBudgetBytes));
   txn->callback([&arguments, options] {
     arguments.read.ApplyTo(*options);
+    arguments.has_session = true;
     arguments.run = [&arguments, options](Client& client) {
       return Transact(client, arguments.output, arguments.file.empty() ? "-" : arguments.file,
                       Completed(arguments, *options));
@@ -267,7 +281,13 @@ void AddGet(CLI::App& app, Arguments& arguments) {
                  {"decree get colour", "decree get colour shape --read stale", "decree get colour --json",
                   "decree get colour --read bounded=200ms --prefer nearest",
                   "decree get colour --read at-least=$(decree put colour red --json | jq -r .token)"});
+  get->footer("Several keys are read one by one. To see them at one revision, use txn or list.\n" + get->get_footer());
   CLI::Option* const keys = AddKeys(*get, arguments.keys)->required();
+  // What etcd's get does, too.
+  for (const char* name : {"--prefix", "--range", "--revision"}) {
+    const auto refuse = [name] { throw CLI::ValidationError(name, "that is an option of decree list"); };
+    get->add_flag_callback(name, refuse)->group("");
+  }
   AddRead(*get, arguments.read);
   get->callback([&arguments, keys] {
     arguments.run = [&arguments, keys](Client& client) {

@@ -30,8 +30,11 @@ inline constexpr char kTxnFormat[] = R"(The text has one of these on each line:
 
 Words with blanks stand in double quotes, and \" \\ \t \n \xHH in them for bytes. # begins a remark.
 Compares see the keys as they were before; get, list and count see the writes above them. A missing key
-has 0 for all numbers, and no compare of its value holds. No key may be written twice. If an operation is
-refused, nothing is changed. If the whole text is one if, and that does not hold, the exit code is 4.)";
+has 0 for all numbers, and no compare of its value holds. No key may be written twice. If an operation breaks
+a bound or limit, nothing is changed. A put --if-absent that finds its key does nothing, and the others go on;
+to stop them, use if missing. If the whole text is one if, and that does not hold, the exit code is 4.
+An error counts from 1: "operation 3" among those that were begun, each inner if too; "then 2" among those of an
+if or of the whole text, "otherwise 2" among those of an else.)";
 
 // kInvalidArgument begins with "LINE:COLUMN: ". A text that is a single `if` becomes the transaction itself; any other
 // becomes its `then`.

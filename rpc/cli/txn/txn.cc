@@ -1,5 +1,6 @@
 #include "rpc/cli/txn/txn.h"
 
+#include <cerrno>
 #include <fstream>
 #include <iostream>
 #include <utility>
@@ -18,7 +19,10 @@ constexpr size_t kTextBytesMax = 5 * kv::kTransactionBytesMax;
 StatusOr<v1::TxnRequest> ReadTxn(const std::string& file) {
   const std::string name = file == "-" ? "standard input" : file;
   std::ifstream opened;
-  if (file != "-") opened.open(file, std::ios::binary);
+  if (file != "-") {
+    opened.open(file, std::ios::binary);
+    if (!opened) return absl::ErrnoToStatus(errno, StrCat(name, ": cannot be read"));
+  }
   std::istream& in = file == "-" ? std::cin : opened;
   std::string text(kTextBytesMax + 1, '\0');
   in.read(text.data(), static_cast<std::streamsize>(text.size()));

@@ -29,6 +29,7 @@ StatusOr<Words> Words::Split(std::string_view text, size_t line) {
   for (size_t at = 0; (at = text.find_first_not_of(kBlanks, at)) < text.size() && text[at] != '#';) {
     Word word{.text = {}, .column = at + 1, .is_quoted = text[at] == '"'};
     if (words.words_.size() == kWordsMax) return words.ErrorAt(word.column, "the line has too many words");
+    if (text[at] == '\'') return words.ErrorAt(word.column, "single quotes do not quote here; use double ones");
     if (word.is_quoted) {
       word.text = ReadQuoted(text, at);
       if (at++ == text.size()) return words.ErrorAt(word.column, "the quote is not closed; write a line end as \\n");

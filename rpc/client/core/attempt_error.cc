@@ -92,7 +92,9 @@ Status MakeRequestError(const AttemptError& error, const RequestEnd& request) {
   std::string text = error.text;
   if (!request.is_read) CutVerdict(text);  // It covers the last attempt; the verdict on all attempts follows.
   if (error.was_held_back) text += "; the retry budget is used up";
-  if (request.attempts > 1) text += StrCat(" (after ", request.attempts, " attempts)");
+  // The way to the leader says nothing about a refusal that would come again.
+  if (request.attempts > 1 && (error.is_transient || request.may_have_run))
+    text += StrCat(" (after ", request.attempts, " attempts)");
   const bool is_unknown = request.is_write && request.may_have_run;
   if (request.is_write) text.append(is_unknown ? kMayHappen : kNotCarriedOut);
   Status status(error.code, StrCat(request.what, ": ", text));

@@ -34,6 +34,8 @@ expect 0 decree get colour --or-linearizable --read bounded=1us && says blue
 expect 1 decree get colour --read "at-least=fffff$token" && says "the cluster's newest is 2"
 expect 2 decree get colour --read at-least=null && says '"null" is no token'
 expect 2 decree get colour --read bounded=0 && says "must be above 0"
+expect 2 decree get colour --read bounded=200 && says "needs a unit, such as 200ms"
+expect 2 decree get colour --read at-least=5 && says "is no token" && never_says "has its default"
 expect 2 decree get colour --read bounded && says "bounded=DURATION"
 expect 2 decree get colour --or-linearizable && says "needs --read bounded"
 expect 3 decree get nothing && says "no such key: nothing"
@@ -235,6 +237,9 @@ done
 expect 2 decree get 'C:\dir' && says '"\\dir" is no escape'
 expect 2 decree list --count --keys-only
 expect 1 decree del --prefix users/ </dev/null && says "add --yes"
+expect 2 decree del --prefix '' --yes && says "the range has no bounds"
+expect 2 decree del --range '' '' --yes && says "the range has no bounds"
+expect 2 decree get --prefix users/ && says "option of decree list"
 expect 2 decree del && says "either KEY, one or several, or --prefix"
 for key in one two; do expect 0 decree put "$key" 1; done
 expect 3 decree del one three two && says "deleted one at" && says "deleted two at" && says "no such key: three"
@@ -345,6 +350,7 @@ expect 0 decree txn --read stale <<<'count none/' && says "^count none/: 0 keys"
 expect 4 decree txn --keys-max 2 <<<'del --prefix t/' && says "budget"
 expect 4 decree txn --guard t/frozen@0 <<<'del t/bob' && says "the guard fails"
 expect 2 decree txn <<<$'get a\nput b' && says "standard input:2:6: expected VALUE"
+expect 2 decree txn <<<"put a 'b'" && says "1:7: single quotes"
 expect 2 decree txn <<<$'put a 1\ndel a' && says "then 2: an earlier operation writes the same key"
 expect 1 decree txn "$work" && says "cannot be read"
 expect 2 decree txn /dev/zero && says "too long"
@@ -485,6 +491,12 @@ lead 1
 expect 0 cluster pause 2
 expect 1 decree leader transfer 2 --timeout 15 && says "leads again\|n2 was to lead, but has not .* leads"
 expect 0 cluster resume 2
+# What cannot simply be repeated has a session, so its fate is known or can be asked.
+lead 1
+for node in 2 3; do expect 0 cluster pause "$node"; done
+expect 1 decree incr unsure --timeout 1s --endpoints "127.0.0.1:$port" && says "was not carried out"
+for node in 2 3; do expect 0 cluster resume "$node"; done
+expect 3 decree get unsure --timeout 15
 expect 0 cluster kill 2
 expect 1 cluster kill 2 && says "not running"
 expect 0 cluster start 2
