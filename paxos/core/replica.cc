@@ -171,7 +171,7 @@ void Replica::Flush(Time now, Output& out) {
   BeginInput(now, out);
   proposer_.Pump(configuration_, chosen_index(), now, outbox_, out);
   if (leadership_ && reads_.NeedProbe(leadership_->lease().last_probe())) SendHeartbeat(now);
-  if (leader_ != kNoNode && leader_ != self_.node) {
+  if (FollowsAnother()) {
     if (const auto request = reads_.BeginRound(now)) outbox_.Send(leader_, Life(), *request);
   }
   EndInput(now, out);
@@ -392,6 +392,7 @@ Time Replica::NextDeadline() const {
   if (MayFetch()) next = std::min(next, learner_.NextDeadline());
   next = std::min(next, leadership_ ? leadership_->NextDeadline() : election_.deadline());
   if (has_begun()) next = std::min(next, copies_.NextDeadline());
+  if (FollowsAnother()) next = std::min(next, reads_.NextRoundAt());
   return std::min(next, reads_.AskedUntil());
 }
 

@@ -316,6 +316,7 @@ class Replica {
 
   // ---- Reads ----
 
+  bool FollowsAnother() const { return leader_ != kNoNode && leader_ != self_.node; }
   // The slots that a former leader may have had chosen are applied, so the state is current.
   bool MayServeReads() const;
   // While leading.

@@ -195,7 +195,7 @@ const char* Replica::WhyNewLeader() const {
 }
 
 void Replica::ForgetLeader(const char* reason, Output& out) {
-  if (leader_ != kNoNode && leader_ != self_.node) {
+  if (FollowsAnother()) {
     LOG(INFO) << "n" << self_.node << " follows nobody: reason=" << reason << " predecessor=" << NameOf(leader_)
               << " ballot=" << leader_ballot_;
   }

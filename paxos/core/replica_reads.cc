@@ -33,7 +33,7 @@ void Replica::OnReadIndexRequest(const Envelope& envelope, const ReadIndexReques
 }
 
 void Replica::OnReadIndexAnswer(const Envelope& envelope, const ReadIndexAnswer& answer, Time now, Output& out) {
-  if (reads_.OnAnswer(answer, out) && answer.served) OnIndexTold(envelope, answer.ballot, answer.index, now);
+  if (reads_.OnAnswer(answer, now, out) && answer.served) OnIndexTold(envelope, answer.ballot, answer.index, now);
 }
 
 void Replica::OnEcho(const Envelope& envelope, const StampEcho& echo, Time now) {

@@ -30,29 +30,50 @@ std::vector<Reader> UnconfirmedReads::TakeAll() {
   return readers;
 }
 
-std::optional<ReadIndexRequest> AskedReads::BeginRound(Time now) {
-  if (asked_at_.has_value() || next_.empty()) return std::nullopt;
-  asked_at_ = now;
-  round_ = std::move(next_);
-  next_.clear();
-  return ReadIndexRequest{.request = ++request_, .proof = std::ranges::max(round_, {}, &Asked::proof).proof};
+void AskedReads::Add(Asked read) {
+  next_.push_back(read);
+  ++size_;
 }
 
-std::vector<AskedReads::Asked> AskedReads::EndRound(const ReadIndexAnswer& answer) {
-  if (!asked_at_.has_value() || answer.request != request_) {
+Time AskedReads::NextRoundAt() const {
+  // More would shorten the wait by little.
+  constexpr int kPerRoundTrip = 8;
+  if (next_.empty() || rounds_.size() == kRoundsMax) return kTimeNever;
+  if (rounds_.empty()) return Time::min();
+  return rounds_.rbegin()->second.asked_at + std::max(gap_min_, last_took_ / kPerRoundTrip);
+}
+
+std::optional<ReadIndexRequest> AskedReads::BeginRound(Time now) {
+  if (now < NextRoundAt()) return std::nullopt;
+  if (!rounds_.empty()) RARE_CASE("a read index was asked for while others were on their way");
+  const ReadIndexRequest request{.request = ++last_request_, .proof = std::ranges::max(next_, {}, &Asked::proof).proof};
+  rounds_.emplace(request.request, Round{.asked_at = now, .reads = std::exchange(next_, {})});
+  return request;
+}
+
+std::optional<AskedReads::Round> AskedReads::EndRound(const ReadIndexAnswer& answer, Time now) {
+  auto ended = rounds_.extract(answer.request);
+  if (ended.empty()) {
     RARE_CASE("a read index arrived for an earlier round");
-    return {};
+    return std::nullopt;
   }
-  asked_at_.reset();
-  return std::exchange(round_, {});
+  last_took_ = now - ended.mapped().asked_at;
+  size_ -= ended.mapped().reads.size();
+  return std::move(ended.mapped());
 }
 
 std::vector<AskedReads::Asked> AskedReads::TakeAll() {
-  std::vector<Asked> reads = std::exchange(round_, {});
+  std::vector<Asked> reads;
+  for (const auto& [request, round] : rounds_) reads.insert(reads.end(), round.reads.begin(), round.reads.end());
   reads.insert(reads.end(), next_.begin(), next_.end());
+  rounds_.clear();
   next_.clear();
-  asked_at_.reset();
+  size_ = 0;
   return reads;
+}
+
+std::optional<Time> AskedReads::asked_at() const {
+  return rounds_.empty() ? std::nullopt : std::optional(rounds_.begin()->second.asked_at);
 }
 
 }  // namespace decree::paxos

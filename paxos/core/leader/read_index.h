@@ -6,8 +6,10 @@
 // read asks the leader for an index. Both share one round among all the reads that were there before
 // it began, and never with later ones.
 
+#include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
 #include <variant>
 #include <vector>
@@ -63,33 +65,47 @@ class UnconfirmedReads {
   std::deque<Waiting> waiting_;  // in order of arrival, so of probes
 };
 
-// At a follower.
+// At a follower. If the leader is near, one round is under way at a time, which makes the fewest messages. If it is
+// far, several are, so that a read waits for little more than its own round trip.
 class AskedReads {
  public:
+  static constexpr size_t kRoundsMax = 16;
+
   struct Asked {
     ReadId id;
     ReadProof proof = ReadProof::kLeaseOrRound;
   };
+  struct Round {
+    Time asked_at;
+    std::vector<Asked> reads;
+  };
 
-  void Add(Asked read) { next_.push_back(read); }
+  // Rounds that are under way together begin `gap_min` apart at least.
+  explicit AskedReads(Duration gap_min) : gap_min_(gap_min) {}
 
-  // Begins a round for all that wait, if none is under way; the request to send to the leader, which asks for the
+  void Add(Asked read);
+
+  // When the next round may begin; kTimeNever if no read waits for one, or another must end first.
+  Time NextRoundAt() const;
+  // Begins a round for all that wait, if it is time. Returns the request to send to the leader, which asks for the
   // strongest proof that any of them needs.
   std::optional<ReadIndexRequest> BeginRound(Time now);
-  // Ends the round that this answers; the reads that took part. Empty if it answers another.
-  std::vector<Asked> EndRound(const ReadIndexAnswer& answer);
+  // Ends the round that this answers; nothing if it has ended before.
+  std::optional<Round> EndRound(const ReadIndexAnswer& answer, Time now);
   // Gives up all reads that wait, asked or not.
   std::vector<Asked> TakeAll();
 
-  // When the round under way began; none if there is none.
-  std::optional<Time> asked_at() const { return asked_at_; }
-  size_t size() const { return next_.size() + round_.size(); }
+  // When the oldest round under way began; nothing if there is none.
+  std::optional<Time> asked_at() const;
+  size_t size() const { return size_; }
 
  private:
-  uint64_t request_ = 0;  // of the round under way, or of the last
-  std::optional<Time> asked_at_;
-  std::vector<Asked> round_;
+  const Duration gap_min_;
+  Duration last_took_ = Duration::zero();
+  uint64_t last_request_ = 0;
+  std::map<uint64_t, Round> rounds_;  // by request
   std::vector<Asked> next_;
+  size_t size_ = 0;
 };
 
 }  // namespace decree::paxos

@@ -16,7 +16,7 @@ bool IsOwn(const Reader& reader) { return std::holds_alternative<ReadId>(reader)
 }  // namespace
 
 Reads::Reads(const Options& options)
-    : waiting_max_(options.pending_reads_max), patience_(options.election_timeout_min) {}
+    : waiting_max_(options.pending_reads_max), patience_(options.election_timeout_min), asked_(options.distant_from) {}
 
 bool Reads::IsFull() const { return waiting() >= waiting_max_; }
 
@@ -89,10 +89,10 @@ void Reads::RefuseAtLeader(Outbox& outbox, Output& out) {
 
 // ---- At a follower ----
 
-bool Reads::OnAnswer(const ReadIndexAnswer& answer, Output& out) {
-  const std::optional<Time> asked_at = asked_.asked_at();
-  const std::vector<AskedReads::Asked> reads = asked_.EndRound(answer);
-  for (const auto& [id, proof] : reads) {
+bool Reads::OnAnswer(const ReadIndexAnswer& answer, Time now, Output& out) {
+  const std::optional<AskedReads::Round> round = asked_.EndRound(answer, now);
+  if (!round.has_value()) return false;
+  for (const auto& [id, proof] : round->reads) {
     if (!answer.served) {
       out.refused_reads.push_back({.id = id, .reason = RefusedRead::Reason::kLeaderChanged});
     } else if (answer.proof < proof) {
@@ -103,8 +103,8 @@ bool Reads::OnAnswer(const ReadIndexAnswer& answer, Output& out) {
     }
   }
   // The answer proves as much as an echo.
-  if (answer.served && !reads.empty()) stamps_.Add(*asked_at, answer.index);
-  return !reads.empty();
+  if (answer.served) stamps_.Add(round->asked_at, answer.index);
+  return true;
 }
 
 void Reads::RefuseAsked(RefusedRead::Reason reason, Output& out) {

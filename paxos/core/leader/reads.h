@@ -64,12 +64,14 @@ class Reads {
   // ---- At a follower ----
 
   void Ask(ReadId id, ReadProof proof) { asked_.Add({.id = id, .proof = proof}); }
-  // Begins a round for all that wait, if none is under way; the request to send to the leader.
+  // When the next round may begin; kTimeNever if none is needed, or another must end first.
+  Time NextRoundAt() const { return asked_.NextRoundAt(); }
+  // Begins a round for all that wait, if it is time; the request to send to the leader.
   std::optional<ReadIndexRequest> BeginRound(Time now) { return asked_.BeginRound(now); }
-  // Ends the round that this answers; false if it answers an earlier one.
-  bool OnAnswer(const ReadIndexAnswer& answer, Output& out);
+  // Ends the round that this answers; false if it has ended before.
+  bool OnAnswer(const ReadIndexAnswer& answer, Time now, Output& out);
   void RefuseAsked(RefusedRead::Reason reason, Output& out);
-  // When the round under way has taken too long; kTimeNever if there is none.
+  // When the oldest round under way has taken too long; kTimeNever if there is none.
   Time AskedUntil() const;
 
   // ---- At any node ----

@@ -31,7 +31,7 @@ struct Options {
   // all nodes of a cluster must agree on it: another number takes another feature level.
   size_t slots_in_flight_max = 16;
   // Where the peers of a quorum answer sooner, a slot waits for the one before it: that makes the largest batches,
-  // which is best where the disk or the CPU is what holds.
+  // which is best where the disk or the CPU is what holds. So does a follower's request for a read index.
   Duration distant_from = Milliseconds(2);
   // How many bytes of chosen slots a voter may lack: past it, it is sent no more Accepts unless they are
   // needed, and catches up. Else those that nobody waits for would stand in the way of those that somebody

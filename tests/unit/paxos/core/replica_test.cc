@@ -401,6 +401,19 @@ TEST(ReplicaTest, FollowerAsksTheLeaderForAnIndexOnceForManyReads) {
   EXPECT_EQ(rounds, 2);
 }
 
+TEST(ReplicaTest, AReadDoesNotWaitForTheRoundBeforeItIfThatIsSlow) {
+  ReplicaCluster cluster(3);
+  const uint32_t follower = cluster.ElectAny() % 3 + 1;
+  cluster.Pass(Milliseconds(50));
+  cluster.passes = [](const Envelope& envelope) { return !std::holds_alternative<ReadIndexRequest>(envelope.message); };
+  cluster.Read(follower, 1);
+  cluster.LoseNothing();
+  cluster.Read(follower, 2);
+  cluster.Pass(Options().distant_from);
+  ASSERT_THAT(cluster.Granted(follower), SizeIs(1));
+  EXPECT_EQ(cluster.Granted(follower)[0].id, ReadId(2));
+}
+
 TEST(ReplicaTest, AFollowerNoticesThatItsLeaderHasMissedSomeHeartbeats) {
   ReplicaCluster cluster(3);
   const uint32_t leader = cluster.ElectAny();

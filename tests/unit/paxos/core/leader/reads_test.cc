@@ -101,17 +101,17 @@ TEST_F(ReadsTest, AFollowersReadsShareARound) {
   ASSERT_TRUE(request.has_value());
   EXPECT_EQ(reads_.AskedUntil(), kStart + Options().election_timeout_min);
   const ReadIndexAnswer answer{.request = request->request, .served = true, .index = Slot(4), .ballot = B(3, 1)};
-  EXPECT_TRUE(reads_.OnAnswer(answer, out_));
+  EXPECT_TRUE(reads_.OnAnswer(answer, kStart, out_));
   EXPECT_THAT(out_.reads, SizeIs(2));
   EXPECT_EQ(reads_.counts().at_leaders_index, 2u);
-  EXPECT_FALSE(reads_.OnAnswer(answer, out_)) << "a repeated answer";
+  EXPECT_FALSE(reads_.OnAnswer(answer, kStart, out_)) << "a repeated answer";
   EXPECT_THAT(out_.reads, SizeIs(2));
 }
 
 TEST_F(ReadsTest, ARefusedRoundRefusesItsReads) {
   reads_.Ask(ReadId(1), ReadProof::kLeaseOrRound);
   const auto request = reads_.BeginRound(kStart);
-  EXPECT_TRUE(reads_.OnAnswer({.request = request->request, .served = false, .index = {}, .ballot = {}}, out_));
+  EXPECT_TRUE(reads_.OnAnswer({.request = request->request, .served = false, .index = {}, .ballot = {}}, kStart, out_));
   EXPECT_THAT(out_.reads, IsEmpty());
   EXPECT_THAT(out_.refused_reads, SizeIs(1));
   EXPECT_EQ(reads_.AskedUntil(), kTimeNever);
@@ -136,7 +136,7 @@ TEST_F(ReadsTest, AnOldLeadersAnswerIsNotTakenForARound) {
   reads_.Ask(ReadId(2), ReadProof::kRound);
   const auto request = reads_.BeginRound(kStart);
   EXPECT_EQ(request->proof, ReadProof::kRound);
-  reads_.OnAnswer({.request = request->request, .served = true, .index = Slot(4), .ballot = B(3, 1)}, out_);
+  reads_.OnAnswer({.request = request->request, .served = true, .index = Slot(4), .ballot = B(3, 1)}, kStart, out_);
   EXPECT_EQ(out_.reads.at(0).id, ReadId(1));
   EXPECT_EQ(out_.refused_reads.at(0).reason, RefusedRead::Reason::kLeaderTooOld);
   EXPECT_EQ(reads_.stamps().NewestFor(Slot(4)), kStart);
