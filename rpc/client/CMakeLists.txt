@@ -17,6 +17,7 @@ add_library(decree_client STATIC
   future.cc
   options.cc
   range_reader.cc
+  transaction.cc
 
   core/attempt_error.cc
   core/client_core.cc

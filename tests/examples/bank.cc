@@ -19,30 +19,15 @@ constexpr int64_t kOpeningBalance = 100;
 std::string Account(int number) { return "bank/" + std::to_string(number); }
 
 // Opens the accounts, unless that was done before.
-decree::v1::TxnRequest Opening() {
-  decree::v1::TxnRequest txn;
-  decree::v1::Compare& none = *txn.add_compares();
-  none.set_prefix("bank/");
-  none.set_exists(false);
-  for (int number = 0; number < kAccounts; ++number) {
-    decree::v1::PutRequest& put = *txn.add_then()->mutable_put();
-    put.set_key(Account(number));
-    put.set_value(std::to_string(kOpeningBalance));
-  }
-  return txn;
+decree::CallStatus Open(decree::Client& client) {
+  decree::Operations opening;
+  for (int number = 0; number < kAccounts; ++number) opening.Put(Account(number), std::to_string(kOpeningBalance));
+  return client.Txn({decree::Subject::Prefix("bank/").IsMissing()}, opening).status();
 }
 
 // It is refused as a whole if the first account would be overdrawn.
 decree::v1::TxnRequest Transfer(int from, int to, int64_t amount) {
-  decree::v1::TxnRequest txn;
-  decree::v1::AddRequest& debit = *txn.add_then()->mutable_add();
-  debit.set_key(Account(from));
-  debit.set_amount(-amount);
-  debit.set_min(0);
-  decree::v1::AddRequest& credit = *txn.add_then()->mutable_add();
-  credit.set_key(Account(to));
-  credit.set_amount(amount);
-  return txn;
+  return decree::MakeTxn({}, decree::Operations().Add(Account(from), -amount, /*min=*/0).Add(Account(to), amount));
 }
 
 decree::Result<int64_t> Total(decree::Client& client) {
@@ -65,7 +50,7 @@ int main(int argc, char** argv) {
   const auto created = decree::Client::Create({.endpoints = {argv + 1, argv + argc}});
   if (!created.ok()) return Fail(created.status());
   decree::Client& client = **created;
-  if (const auto opened = client.Txn(Opening()); !opened.ok()) return Fail(opened.status());
+  if (const decree::CallStatus opened = Open(client); !opened.ok()) return Fail(opened);
 
   std::minstd_rand random(std::random_device{}());
   int made = 0;

@@ -45,6 +45,18 @@ bool Transfer(Client& client, int from, int to) {
   return response.ok();
 }
 
+TEST(TransactionTest, PlainArgumentsChooseBetweenTwoLists) {
+  ProcessCluster cluster(1);
+  const auto client = cluster.NewClient(Seconds(60));
+  const auto take = [&](const std::string& owner) {
+    return client->Txn({Subject::Key("lock").IsMissing()}, Operations().Put("lock", owner), Operations().Get("lock"));
+  };
+  EXPECT_TRUE(take("first").value().succeeded());
+  const v1::TxnResponse late = take("second").value();
+  EXPECT_FALSE(late.succeeded());
+  EXPECT_EQ(late.results(0).get().kv().value(), "first");
+}
+
 TEST(TransactionTest, ABankLosesNoMoneyAndRepeatsNoTransferThoughItsLeaderDies) {
   ProcessCluster cluster(3);
   const uint32_t leader = cluster.AwaitLeader();

@@ -21,12 +21,14 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "decree/future.h"
 #include "decree/options.h"
 #include "decree/range_reader.h"
 #include "decree/requests.h"
 #include "decree/result.h"
+#include "decree/transaction.h"
 
 namespace decree {
 
@@ -99,7 +101,10 @@ class Client {
                                                         const CallOptions& options = {});
   Result<v1::CompareAndDeleteResponse> CompareAndDelete(v1::CompareAndDeleteRequest request,
                                                         const CallOptions& options = {});
-  // One without any write is a read.
+  // Carries out `then` if all conditions hold, and else `otherwise`: see transaction.h. One without any write is a
+  // read.
+  Result<v1::TxnResponse> Txn(std::vector<v1::Compare> conditions, Operations then, Operations otherwise = {},
+                              const CallOptions& options = {});
   Result<v1::TxnResponse> Txn(v1::TxnRequest request, const CallOptions& options = {});
 
   Result<v1::CounterResponse> Add(std::string key, int64_t amount, const CallOptions& options = {});

@@ -17,6 +17,7 @@ decree_test(NAME rpc_test LABEL unit
     client/consistency_test.cc
     client/pipeline_test.cc
     client/requests_test.cc
+    client/transaction_test.cc
     directory/directory_backup_test.cc
     directory/disk_gauge_test.cc
     directory/rebuild_test.cc
