@@ -36,14 +36,16 @@ class DiskGauge {
   std::vector<std::string> Problems() const;
 
  private:
-  // How much more the store may grow; nothing if it has grown too far.
-  int64_t LeftFor(uint64_t store_bytes) const;
+  std::string ProblemOfDisk() const;
+  std::string ProblemOfQuota() const;
 
   paxos::FileSystem& files_;
   const std::string directory_;
   const Limits limits_;
   uint64_t free_bytes_ = 0;
-  bool is_low_ = false;  // a fifth is left, or less
+  uint64_t store_bytes_ = 0;
+  bool is_low_ = false;            // a fifth is left, or less
+  bool is_held_by_quota_ = false;  // rather than by the disk
   paxos::DiskRoom room_;
 };
 

@@ -114,10 +114,10 @@ Failure Leadership::DiskFull(paxos::Room needed) const {
   if (!full.has_value()) return Overloaded(StrCat("a disk was full a moment ago", kNotCarriedOut));
   const bool takes_deletes =
       needed == paxos::Room::kForAll && !replica().FindFullDisk(paxos::Room::kToFree).has_value();
-  Failure failure = NotExecuted(
-      StatusCode::RESOURCE_EXHAUSTED,
-      StrCat("the disk of n", full->node.value(), " lacks ", full->disk.missing_bytes >> 20, " MiB of room at ",
-             full->disk.directory, takes_deletes ? "; deletes and reads go on" : "; reads go on", kNotCarriedOut));
+  Failure failure = NotExecuted(StatusCode::RESOURCE_EXHAUSTED,
+                                StrCat("the disk or the --store-quota of n", full->node.value(), " lacks ",
+                                       full->disk.missing_bytes >> 20, " MiB of room at ", full->disk.directory,
+                                       takes_deletes ? "; deletes and reads go on" : "; reads go on", kNotCarriedOut));
   failure.detail.set_reason(v1::ErrorDetail::REASON_DISK_FULL);
   return failure;
 }

@@ -49,13 +49,26 @@ TEST_F(DiskGaugeTest, AStoreAboveItsQuotaTakesDeletes) {
   EXPECT_EQ(gauge_.room().missing_bytes, 9 * kMebibyte);
 }
 
+TEST_F(DiskGaugeTest, AQuotaFarBelowTheReserveHasRoomAgainOnceTheStoreHasShrunk) {
+  DiskGauge gauge(files_, "data", {.reserve_bytes = 256 * kMebibyte, .store_bytes_max = 16 * kMebibyte});
+  files_.SetFreeBytes(5000 * kMebibyte);
+  for (const auto& [store_mib, room] : {std::pair(17, Room::kToFree), {15, Room::kToFree}, {14, Room::kForAll}}) {
+    gauge.Measure(store_mib * kMebibyte);
+    EXPECT_EQ(gauge.room().room, room) << store_mib;
+  }
+  gauge.Measure(kMebibyte);
+  EXPECT_THAT(gauge.Problems(), IsEmpty());
+}
+
 TEST_F(DiskGaugeTest, TheOperatorIsWarnedEarly) {
   Measure(5000, 100);
   EXPECT_THAT(gauge_.Problems(), IsEmpty());
   Measure(100);
   EXPECT_THAT(gauge_.Problems(), ElementsAre(HasSubstr("nearly full: 100 MiB are free at data")));
   Measure(5000, 900);
-  EXPECT_THAT(gauge_.Problems(), ElementsAre(HasSubstr("nearly full")));
+  EXPECT_THAT(gauge_.Problems(), ElementsAre(HasSubstr("the store is nearly full: it takes 900 MiB")));
+  Measure(5000, 1001);
+  EXPECT_THAT(gauge_.Problems(), ElementsAre(HasSubstr("or raise the quota")));
   Measure(40);
   EXPECT_THAT(gauge_.Problems(), ElementsAre(HasSubstr("takes deletes and compactions only")));
   Measure(10);
