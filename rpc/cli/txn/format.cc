@@ -50,8 +50,8 @@ class Parser {
       return ParseCompare(words, *open_.back().txn->add_compares());
     }
     if (words.Take("else")) {
-      if (open_.empty() || std::exchange(open_.back().has_else, true)) return words.Error("this else has no if");
-      return OkStatus();
+      if (open_.empty()) return words.Error("this else has no if");
+      return std::exchange(open_.back().has_else, true) ? words.Error("this else is the second of its if") : OkStatus();
     }
     if (!words.Take("end")) return ParseOperation(words, NextOperation());
     if (open_.empty()) return words.Error("this end has no if");

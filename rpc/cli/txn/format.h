@@ -26,6 +26,7 @@ inline constexpr char kTxnFormat[] = R"(The text has one of these on each line:
   COMPARE        exists KEYS, missing KEYS, or WHAT KEYS RELATION OPERAND
   WHAT           value, version, create-revision, mod-revision, lease
   KEYS           KEY, or every key of --prefix PREFIX or --range FIRST END
+  ORDER          key, version, create-revision, mod-revision
   RELATION       =, !=, <, >; values are ordered as bytes, not as numbers
 
 Words with blanks stand in double quotes, and \" \\ \t \n \xHH in them for bytes. # begins a remark.

@@ -57,6 +57,16 @@ Status TakeOption(Words& words, const char* name, Message& message, void (Messag
   return words.Take(name) ? TakeNumber(words, name, message, set) : OkStatus();
 }
 
+// In a request 0 means no limit, which nobody who writes it would expect.
+template <typename Message, typename Number>
+Status TakeLimit(Words& words, const char* name, Message& message, void (Message::*set)(Number)) {
+  if (!words.Take(name)) return OkStatus();
+  ASSIGN_OR_RETURN(const Number limit, words.TakeNumber<Number>(name));
+  if (limit == 0) return words.Error(StrCat(name, " must be 1 or more"));
+  (message.*set)(limit);
+  return OkStatus();
+}
+
 // Lets `take` try again for as long as it finds something, so that options may come in any order.
 template <typename Take>
 Status TakeOptions(Words& words, const Take& take) {
@@ -75,7 +85,7 @@ Status TakeWriteOptions(Words& words, Write& write) {
       RETURN_IF_ERROR(TakeOption(words, "--min", write, &Write::set_min));
       RETURN_IF_ERROR(TakeOption(words, "--max", write, &Write::set_max));
     } else if constexpr (requires { write.suffix(); }) {
-      RETURN_IF_ERROR(TakeOption(words, "--length-max", write, &Write::set_length_max));
+      RETURN_IF_ERROR(TakeLimit(words, "--length-max", write, &Write::set_length_max));
     }
     return OkStatus();
   });
@@ -151,7 +161,7 @@ Status ParseRange(Words& words, bool counts, v1::RangeRequest& range) {
   if (words.HasArgument()) RETURN_IF_ERROR(TakeBytes(words, "PREFIX", range.mutable_prefix()));
   return TakeOptions(words, [&] {
     RETURN_IF_ERROR(TakeBounds(words, range));
-    RETURN_IF_ERROR(TakeOption(words, "--limit", range, &Request::set_limit));
+    RETURN_IF_ERROR(TakeLimit(words, "--limit", range, &Request::set_limit));
     RETURN_IF_ERROR(TakeOption(words, "--min-create-revision", range, &Request::set_min_create_revision));
     RETURN_IF_ERROR(TakeOption(words, "--max-create-revision", range, &Request::set_max_create_revision));
     RETURN_IF_ERROR(TakeOption(words, "--min-mod-revision", range, &Request::set_min_mod_revision));

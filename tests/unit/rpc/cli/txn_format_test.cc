@@ -55,6 +55,8 @@ TEST(TxnFormatTest, AnErrorNamesLineAndColumn) {
   EXPECT_THAT(ErrorOf("del --prefix \"\""), StartsWith("1:1: the range has no bounds"));
   EXPECT_THAT(ErrorOf("if exists a\nget a\nand exists b"), StartsWith("3:1: an and"));
   EXPECT_THAT(ErrorOf("if exists a\nelse\nelse"), StartsWith("3:1: this else"));
+  EXPECT_THAT(ErrorOf("list --limit 0"), testing::EndsWith("--limit must be 1 or more"));
+  EXPECT_THAT(ErrorOf("append a b --length-max 0"), testing::EndsWith("--length-max must be 1 or more"));
   EXPECT_THAT(ErrorOf("end"), StartsWith("1:1: this end"));
   EXPECT_THAT(ErrorOf("frob"), StartsWith("1:1: expected put"));
   EXPECT_THAT(ErrorOf("# nothing"), StartsWith("1:1: there is no operation"));
