@@ -16,8 +16,16 @@ namespace {
 constexpr uint64_t kSeedsForEvents = 100;
 constexpr uint64_t kSeedsForRareCases = 2000;
 
-// Among fewer nodes whoever knows the chosen value has promised its ballot or a higher one, and hears no older leader.
+// These take a fault that is not simulated, or a coincidence that thousands of seeds do not bring about. Unit tests
+// reach them.
+constexpr std::string_view kBeyondReach[] = {"the notes on the cluster were unreadable at start",
+                                             "a snapshot was not needed any more",
+                                             "a state came that only a newer version understands"};
+
 bool CanHappen(const std::string& rare_case, uint32_t nodes) {
+  if (std::ranges::count(kBeyondReach, rare_case) > 0) return false;
+  // Among fewer nodes whoever knows the chosen value has promised its ballot or a higher one, and hears no older
+  // leader.
   return nodes >= 5 || rare_case != "another value was told than the one known to be chosen";
 }
 
