@@ -146,7 +146,7 @@ Result<v1::CompareAndDeleteResponse> Client::CompareAndDelete(v1::CompareAndDele
   return Await(std::move(request), options);
 }
 
-Result<v1::TxnResponse> Client::Txn(std::vector<v1::Compare> conditions, Operations then, Operations otherwise,
+Result<v1::TxnResponse> Client::Txn(Conditions conditions, Operations then, Operations otherwise,
                                     const CallOptions& options) {
   return Await(MakeTxn(std::move(conditions), std::move(then), std::move(otherwise)), options);
 }

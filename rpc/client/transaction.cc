@@ -122,14 +122,18 @@ Operations& Operations::Append(std::string key, std::string suffix) {
   return *this;
 }
 
-Operations& Operations::Txn(std::vector<v1::Compare> conditions, Operations then, Operations otherwise) {
+Operations& Operations::Txn(Conditions conditions, Operations then) {
+  return Txn(std::move(conditions), std::move(then), {});
+}
+
+Operations& Operations::Txn(Conditions conditions, Operations then, Operations otherwise) {
   *list_.Add()->mutable_txn() = MakeTxn(std::move(conditions), std::move(then), std::move(otherwise));
   return *this;
 }
 
-v1::TxnRequest MakeTxn(std::vector<v1::Compare> conditions, Operations then, Operations otherwise) {
+v1::TxnRequest MakeTxn(Conditions conditions, Operations then, Operations otherwise) {
   v1::TxnRequest request;
-  for (v1::Compare& condition : conditions) *request.add_compares() = std::move(condition);
+  for (v1::Compare& condition : conditions.all) *request.add_compares() = std::move(condition);
   *request.mutable_then() = std::move(then.list_);
   *request.mutable_otherwise() = std::move(otherwise.list_);
   return request;

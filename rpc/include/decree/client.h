@@ -21,7 +21,6 @@
 #include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "decree/future.h"
 #include "decree/options.h"
@@ -103,7 +102,7 @@ class Client {
                                                         const CallOptions& options = {});
   // Carries out `then` if all conditions hold, and else `otherwise`: see transaction.h. One without any write is a
   // read.
-  Result<v1::TxnResponse> Txn(std::vector<v1::Compare> conditions, Operations then, Operations otherwise = {},
+  Result<v1::TxnResponse> Txn(Conditions conditions, Operations then, Operations otherwise = {},
                               const CallOptions& options = {});
   Result<v1::TxnResponse> Txn(v1::TxnRequest request, const CallOptions& options = {});
 

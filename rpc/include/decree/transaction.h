@@ -6,8 +6,9 @@
 //              Operations().Get("config"));
 //
 // All of this only makes messages, which kv.proto describes; the cluster checks them. For an option that is not offered
-// here, change the request that `MakeTxn` returns.
+// here, change the request that `MakeTxn` returns; that is also what `Client::Async` and `Client::Start` take.
 
+#include <concepts>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -18,14 +19,28 @@
 
 namespace decree {
 
-// A value or a number of a key. Comparing it gives a condition for a transaction.
+// A value or a number of a key. Comparing it gives a condition for a transaction. There is no <= or >=: use the
+// opposite with the two lists swapped. The operators are templates so that 0 is not taken for a null pointer to a
+// value.
 template <typename Operand>
 class Property {
  public:
-  v1::Compare operator==(Operand operand) const { return Is(v1::Compare::RELATION_EQUAL, std::move(operand)); }
-  v1::Compare operator!=(Operand operand) const { return Is(v1::Compare::RELATION_NOT_EQUAL, std::move(operand)); }
-  v1::Compare operator<(Operand operand) const { return Is(v1::Compare::RELATION_LESS, std::move(operand)); }
-  v1::Compare operator>(Operand operand) const { return Is(v1::Compare::RELATION_GREATER, std::move(operand)); }
+  template <std::convertible_to<Operand> Other>
+  v1::Compare operator==(Other&& other) const {
+    return Is(v1::Compare::RELATION_EQUAL, std::forward<Other>(other));
+  }
+  template <std::convertible_to<Operand> Other>
+  v1::Compare operator!=(Other&& other) const {
+    return Is(v1::Compare::RELATION_NOT_EQUAL, std::forward<Other>(other));
+  }
+  template <std::convertible_to<Operand> Other>
+  v1::Compare operator<(Other&& other) const {
+    return Is(v1::Compare::RELATION_LESS, std::forward<Other>(other));
+  }
+  template <std::convertible_to<Operand> Other>
+  v1::Compare operator>(Other&& other) const {
+    return Is(v1::Compare::RELATION_GREATER, std::forward<Other>(other));
+  }
 
  private:
   friend class Subject;
@@ -49,8 +64,9 @@ class Property {
 class Subject {
  public:
   static Subject Key(std::string key);
+  // The prefix must not be empty.
   static Subject Prefix(std::string prefix);
-  // From `first` up to but not including `end`.
+  // From `first` up to but not including `end`; it is empty if `end` comes first.
   static Subject Range(std::string first, std::string end);
 
   v1::Compare Exists() const;
@@ -67,8 +83,21 @@ class Subject {
   v1::Compare keys_;
 };
 
-// A list of operations, each as its namesake in `Client`. The response has a result for each, in the same order. Reads
-// see the writes before them, and no key may be written twice.
+// What must all hold. It is not a vector itself, because GCC 12 fails on an initializer list behind `co_await`.
+struct Conditions {
+  template <std::same_as<v1::Compare>... Compares>
+  Conditions(Compares... compares) {
+    (all.push_back(std::move(compares)), ...);
+  }
+  Conditions(std::vector<v1::Compare> compares) : all(std::move(compares)) {}
+
+  std::vector<v1::Compare> all;
+};
+
+// A list of operations, each as its namesake in `Client`. Reads see the writes before them, and no key may be written
+// twice. The response has a result for each operation of the list that was chosen, in the same order: `range()` for
+// List and Count, `delete_range()` for DeletePrefix, `counter()` for Add, Max and Min, and otherwise the operation's
+// own name. Errors count operations from 1.
 class Operations {
  public:
   Operations& Get(std::string key);
@@ -78,6 +107,7 @@ class Operations {
   Operations& Put(std::string key, std::string value);
   Operations& PutIfAbsent(std::string key, std::string value);
   Operations& Delete(std::string key);
+  // The prefix must not be empty.
   Operations& DeletePrefix(std::string prefix);
   // A sum below `min` or above `max` refuses the whole transaction, with REASON_OUT_OF_BOUNDS.
   Operations& Add(std::string key, int64_t amount, std::optional<int64_t> min = {}, std::optional<int64_t> max = {});
@@ -85,16 +115,17 @@ class Operations {
   Operations& Min(std::string key, int64_t number);
   Operations& Append(std::string key, std::string suffix);
 
-  // A nested transaction.
-  Operations& Txn(std::vector<v1::Compare> conditions, Operations then, Operations otherwise);
+  // A nested transaction. Its conditions, too, see the keys as they were before the outermost one.
+  Operations& Txn(Conditions conditions, Operations then);
+  Operations& Txn(Conditions conditions, Operations then, Operations otherwise);
 
  private:
-  friend v1::TxnRequest MakeTxn(std::vector<v1::Compare> conditions, Operations then, Operations otherwise);
+  friend v1::TxnRequest MakeTxn(Conditions conditions, Operations then, Operations otherwise);
 
   google::protobuf::RepeatedPtrField<v1::TxnOperation> list_;
 };
 
 // The request that carries out `then` if all conditions hold, and else `otherwise`.
-v1::TxnRequest MakeTxn(std::vector<v1::Compare> conditions, Operations then, Operations otherwise = {});
+v1::TxnRequest MakeTxn(Conditions conditions, Operations then, Operations otherwise = {});
 
 }  // namespace decree

@@ -133,6 +133,13 @@ Detached PutThrice(Client& client, std::promise<int>& done) {
   done.set_value(puts);
 }
 
+// It only has to compile.
+[[maybe_unused]] Detached Transact(Client& client) {
+  const Subject key = Subject::Key("a");
+  [[maybe_unused]] const auto txn =
+      co_await client.Async(MakeTxn({key.Exists(), key.version() < 3}, Operations().Add("a", 1)));
+}
+
 TEST_F(ClientRequestTest, ACoroutineAwaitsThem) {
   Connect();
   node_.AnswerAll();

@@ -13,6 +13,12 @@ void ExpectTxn(const v1::TxnRequest& made, const std::string& text) {
   EXPECT_EQ(made.DebugString(), FromText<v1::TxnRequest>(text).DebugString());
 }
 
+template <typename Operand>
+constexpr bool kComparesWithZero = requires(Property<Operand> property) {
+  property == 0;
+};
+static_assert(kComparesWithZero<uint64_t> && !kComparesWithZero<std::string>);
+
 TEST(MakeTxnTest, ConditionsNameTheirKeysRelationAndOperand) {
   const Subject key = Subject::Key("k");
   ExpectTxn(MakeTxn({key.value() == "", key.version() != 0, Subject::Prefix("p").create_revision() < 3,
