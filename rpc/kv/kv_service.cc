@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <type_traits>
 #include <utility>
 
 #include "kv/command.h"
@@ -32,6 +33,12 @@ bool MayForward(const Request& request) {
   return !request.no_forwarding();
 }
 bool MayForward(const v1::TxnRequest& request) { return !request.header().no_forwarding(); }
+
+template <typename Request>
+constexpr bool kWritesValues = requires(Request request) {
+  request.value();
+}
+|| std::is_same_v<Request, v1::AppendRequest> || std::is_same_v<Request, v1::TxnRequest>;
 
 }  // namespace
 
@@ -78,8 +85,18 @@ KvService::KvService(EventLoop& loop, Methods& methods, paxos::Node& node, kv::S
 
 template <typename Request, typename Response>
 void KvService::Offer(Methods& methods, const std::string& name) {
-  OfferUnary<Request, Response>(methods, StrCat("/decree.v1.KV/", name), &admission_,
-                                [this](CallPtr<Request, Response> call) { Serve(std::move(call)); });
+  UnaryReading::Screen screen;
+  if constexpr (kWritesValues<Request>) {
+    // Reading a large write costs much of what carrying it out does, so it is too late to refuse it afterwards. Each
+    // connection may still have one under way.
+    screen = [this](const Callers::Connection& connection) {
+      const bool is_surplus = connection.expected_size() == Budget::Size::kLarge && connection.HasRequestUnderWay();
+      return is_surplus ? writer_.ShedUnread() : std::nullopt;
+    };
+  }
+  OfferUnary<Request, Response>(
+      methods, StrCat("/decree.v1.KV/", name), &admission_,
+      [this](CallPtr<Request, Response> call) { Serve(std::move(call)); }, std::move(screen));
 }
 
 void KvService::OfferStreamRange(Methods& methods, Budget& answers) {

@@ -32,12 +32,21 @@ constexpr size_t kWeightOfEach = 512;
 constexpr size_t kSlotsUnappliedMax = 4;
 // For so long after a write was shed, the operator is told.
 constexpr Duration kTellOverloadFor = Seconds(5);
+// For so long after the line has refused a write, large ones may be refused unread. That does not prolong it.
+constexpr Duration kShedUnreadFor = Seconds(2);
 
 // Whether this is the state machine's verdict on the request, which holds for all its copies.
 bool IsVerdict(const Failure& failure) {
   if (failure.detail.reason() == v1::ErrorDetail::REASON_SESSION_UNKNOWN) return false;
   return failure.code == StatusCode::INVALID_ARGUMENT || failure.code == StatusCode::FAILED_PRECONDITION ||
          failure.code == StatusCode::ABORTED;
+}
+
+Failure ShedFailure(const Leadership& leadership, const char* why) {
+  Failure failure =
+      Overloaded(StrCat("too many writes are waiting at ", leadership.Name(), ", and ", why, kNotCarriedOut));
+  failure.detail.set_reason(v1::ErrorDetail::REASON_SHED);
+  return failure;
 }
 
 // The verdict on the last copy does not cover an earlier one.
@@ -193,10 +202,7 @@ class Writer::Write final : public WriteLine::Job, public std::enable_shared_fro
 
   void Shed(const char* why) {
     writer_.shed_at_ = writer_.loop_.RoughlyNow();
-    Failure failure = Overloaded(
-        StrCat("too many writes are waiting at ", writer_.leadership_.Name(), ", and ", why, kNotCarriedOut));
-    failure.detail.set_reason(v1::ErrorDetail::REASON_SHED);
-    Fail(failure);
+    Fail(ShedFailure(writer_.leadership_, why));
   }
 
   // Large requests are held up at their senders, and it would cost much to have them sent again.
@@ -534,6 +540,12 @@ v1::WriteCounts Writer::Counts() const {
 }
 
 bool Writer::IsOverloaded() const { return loop_.Now() < shed_at_ + kTellOverloadFor; }
+
+std::optional<Failure> Writer::ShedUnread() {
+  if (loop_.RoughlyNow() >= shed_at_ + kShedUnreadFor) return std::nullopt;
+  counts_.set_shed(counts_.shed() + 1);
+  return ShedFailure(leadership_, "this one was not read, because its connection has another under way");
+}
 
 void Writer::TryLater(std::shared_ptr<Write> write) {
   to_try_.push_back(std::move(write));

@@ -97,6 +97,8 @@ class Writer final : private paxos::CommandSource {
   v1::WriteCounts Counts() const;
   // Whether writes were lately refused because too many were waiting.
   bool IsOverloaded() const;
+  // The refusal for a write that is not even read, if the line is refusing others just now.
+  std::optional<Failure> ShedUnread();
 
  private:
   class Write;

@@ -82,6 +82,8 @@ class Callers {
       const size_t before = expected_bytes_.value_or(0);
       expected_bytes_ = std::max(bytes, before - before / 4);
     }
+    // Whether one of its requests is being read or served.
+    bool HasRequestUnderWay() const { return busy_ > 0 || requests_.held() > 0; }
     // The client that it belongs to: the host in its address.
     const std::string& client() const { return client_->first; }
     // The requests of that client which `admission` has let in. A port has only one admission.

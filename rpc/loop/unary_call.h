@@ -67,10 +67,11 @@ class UnaryCall : public Call<Request, Response>, public UnaryReading {
 // method; it is null if requests need none.
 template <typename Request, typename Response>
 void OfferUnary(Methods& methods, const std::string& path, Admission* admission,
-                typename UnaryCall<Request, Response>::Serve serve) {
-  methods.Add(path, [admission, serve = std::move(serve)](std::unique_ptr<ServerCall> wire) {
-    std::make_shared<UnaryCall<Request, Response>>(std::move(wire), admission, serve)->Begin();
-  });
+                typename UnaryCall<Request, Response>::Serve serve, UnaryReading::Screen screen = nullptr) {
+  methods.Add(path,
+              [admission, serve = std::move(serve), screen = std::move(screen)](std::unique_ptr<ServerCall> wire) {
+                std::make_shared<UnaryCall<Request, Response>>(std::move(wire), admission, serve)->Begin(screen);
+              });
 }
 
 }  // namespace decree::rpc

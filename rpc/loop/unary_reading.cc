@@ -20,8 +20,9 @@ Failure NoRoomInTime() {
 
 }  // namespace
 
-void UnaryReading::Begin() {
+void UnaryReading::Begin(const Screen& screen) {
   wire_->Begin(shared_from_this());
+  if (const auto failure = screen ? screen(*wire_->connection()) : std::nullopt) return Refuse(*failure);
   Budget::Holder& requests = wire_->connection()->requests();
   const Budget::Size size = wire_->connection()->expected_size();
   if (requests.HasRoom(size)) return Read();

@@ -6,7 +6,9 @@
 //
 // For the loop's thread.
 
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -20,11 +22,14 @@ namespace decree::rpc {
 
 class UnaryReading : public ServerCall::Handler, public std::enable_shared_from_this<UnaryReading> {
  public:
+  // Says why a call of this connection is refused before its request is read; nothing if it is not.
+  using Screen = std::function<std::optional<Failure>(const Callers::Connection&)>;
+
   // `admission` must outlive this object. It is null if the method's requests need no place.
   UnaryReading(std::unique_ptr<ServerCall> wire, Admission* admission)
       : wire_(std::move(wire)), admission_(admission) {}
 
-  void Begin();
+  void Begin(const Screen& screen = nullptr);
 
  protected:
   // The request has come. `place` is empty if there are too many requests.

@@ -6,14 +6,17 @@
 #include <sys/resource.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cstdlib>
 #include <functional>
 #include <future>
 #include <iostream>
 #include <thread>
 
+#include <grpcpp/create_channel.h>
 #include <gtest/gtest.h>
 
+#include "decree/v1/kv.grpc.pb.h"
 #include "tests/process/support/crowd.h"
 #include "tests/process/support/open_load.h"
 #include "tests/process/support/raw_pipeline.h"
@@ -210,6 +213,41 @@ TEST_F(LineTest, TheWritesOfAClientThatHasGoneAreDropped) {
   }
   ASSERT_TRUE(WaitFor([this] { return Counts().abandoned() > 0 && Counts().waiting() == 0; }));
   EXPECT_LT(Counts().proposed(), kWrites / 4);
+}
+
+TEST_F(LineTest, LargeWritesAreRefusedUnreadUnlessTheyComeOneAtATime) {
+  const auto connect = [this] {
+    grpc::ChannelArguments own;
+    own.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
+    return v1::KV::NewStub(
+        grpc::CreateCustomChannel(cluster_.Endpoint(leader_), grpc::InsecureChannelCredentials(), own));
+  };
+  v1::PutRequest put;
+  put.set_key("large");
+  put.set_value(std::string(32 << 10, 'v'));
+  const auto is_refused_unread = [&put](v1::KV::Stub& stub) {
+    grpc::ClientContext context;
+    context.set_deadline(std::chrono::system_clock::now() + Milliseconds(500));
+    v1::PutResponse response;
+    return stub.Put(&context, put, &response).error_message().find("was not read") != std::string::npos;
+  };
+
+  const auto flooded = connect();
+  std::atomic<int> unread{0};
+  std::vector<std::jthread> flood;
+  while (flood.size() < 64) {
+    flood.emplace_back([&](const std::stop_token& stop) {
+      for (; !stop.stop_requested(); std::this_thread::sleep_for(Milliseconds(100)))
+        unread += is_refused_unread(*flooded);
+    });
+  }
+  ASSERT_TRUE(WaitFor([&] { return unread > 0; }));
+  const auto modest = connect();
+  for (int i = 0; i < 10; ++i) {
+    EXPECT_FALSE(is_refused_unread(*modest));
+    // The node may learn a little later than the client that a call is over.
+    std::this_thread::sleep_for(Milliseconds(100));
+  }
 }
 
 // ---- The client library ----
