@@ -35,10 +35,10 @@ bool MayForward(const Request& request) {
 bool MayForward(const v1::TxnRequest& request) { return !request.header().no_forwarding(); }
 
 template <typename Request>
-constexpr bool kWritesValues = requires(Request request) {
-  request.value();
-}
-|| std::is_same_v<Request, v1::AppendRequest> || std::is_same_v<Request, v1::TxnRequest>;
+constexpr bool kWritesValues =
+    std::is_same_v<Request, v1::PutRequest> || std::is_same_v<Request, v1::PutIfAbsentRequest> ||
+    std::is_same_v<Request, v1::CompareAndSwapRequest> || std::is_same_v<Request, v1::AppendRequest> ||
+    std::is_same_v<Request, v1::TxnRequest>;
 
 }  // namespace
 

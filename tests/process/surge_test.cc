@@ -243,6 +243,9 @@ TEST_F(LineTest, LargeWritesAreRefusedUnreadUnlessTheyComeOneAtATime) {
   }
   ASSERT_TRUE(WaitFor([&] { return unread > 0; }));
   const auto modest = connect();
+  // Without any call, the node would forget that this connection sends large requests.
+  grpc::ClientContext idle;
+  const auto pipeline = modest->Pipeline(&idle);
   for (int i = 0; i < 10; ++i) {
     EXPECT_FALSE(is_refused_unread(*modest));
     // The node may learn a little later than the client that a call is over.
