@@ -1,16 +1,21 @@
 #include "rpc/cli/flight.h"
 
+#include <algorithm>
+
 namespace decree::rpc::cli {
 namespace {
 
 constexpr size_t kWritesMax = 256;
-// Far below what the client takes, and above the largest write.
-constexpr size_t kBytesMax = 16 << 20;
+constexpr size_t kWindowMin = 1 << 20;
+// Far below what the client takes.
+constexpr size_t kWindowMax = 16 << 20;
 
 }  // namespace
 
+Flight::Flight(Duration timeout) : late_after_(timeout / 5), window_(kWindowMin) {}
+
 bool Flight::HasRoomFor(const Write& write) const {
-  return keys_.size() < kWritesMax && bytes_ + write.bytes <= kBytesMax && keys_.count(write.key) == 0;
+  return keys_.size() < kWritesMax && bytes_ < window_ && keys_.count(write.key) == 0;
 }
 
 bool Flight::Enter(const Write& write) {
@@ -22,10 +27,12 @@ bool Flight::Enter(const Write& write) {
   return true;
 }
 
-void Flight::Leave(const Write& write, const Status& status) {
+void Flight::Leave(const Write& write, const Status& status, Duration took) {
   const std::lock_guard lock(mutex_);
   keys_.erase(write.key);
   bytes_ -= write.bytes;
+  window_ = took < late_after_ ? window_ + write.bytes : window_ - std::min(window_, write.bytes / 2);
+  window_ = std::clamp(window_, kWindowMin, kWindowMax);
   if (status.ok()) {
     ++done_;
   } else if (failed_ == 0 || write.number < failed_) {

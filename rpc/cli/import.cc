@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "paxos/base/posix_clock.h"
 #include "rpc/cli/flight.h"
 #include "rpc/cli/import_reader.h"
 #include "rpc/cli/interruption.h"
@@ -39,7 +40,8 @@ class Importer {
         request_(request),
         bytes_checked_(bytes_checked),
         reader_(in),
-        progress_("lines", request.bytes_total) {}
+        progress_("lines", request.bytes_total),
+        flight_(client.options().timeout) {}
 
   Status Run() {
     const Status status = PutLines();
@@ -83,15 +85,17 @@ class Importer {
     v1::PutRequest request;
     request.set_key(std::move(key));
     request.set_value(std::move(value));
-    client_.Start(std::move(request), [this, write = std::move(write)](const StatusOr<v1::PutResponse>& response) {
-      flight_.Leave(write, response.status());
-    });
+    auto leave = [this, write = std::move(write), start = clock_.Now()](const StatusOr<v1::PutResponse>& response) {
+      flight_.Leave(write, response.status(), clock_.Now() - start);
+    };
+    client_.Start(std::move(request), std::move(leave));
     return true;
   }
 
   Client& client_;
   const ImportRequest& request_;
   const std::optional<uint64_t> bytes_checked_;
+  const PosixClock clock_;
   ImportReader reader_;
   Progress progress_;
   Flight flight_;
