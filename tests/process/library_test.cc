@@ -100,6 +100,19 @@ TEST_F(LibraryTest, AStoppedNodeHoldsUpNoStaleRead) {
   EXPECT_LT(longest, 4) << "gRPC's pings would have found out after 5 to 10 s";
 }
 
+TEST_F(LibraryTest, AStoppedNodeHoldsUpNoCount) {
+  ClientOptions options = client_->options();
+  options.attempt_timeout = options.timeout = Seconds(600);
+  options.read = ReadOptions::Any();
+  const auto patient = Client::Create(options).value();
+  for (int i = 0; i < 6; ++i) ASSERT_TRUE(patient->Count("").ok());
+  cluster_.Signal(follower_, SIGSTOP);
+  const auto start = std::chrono::steady_clock::now();
+  for (int i = 0; i < 6; ++i) ASSERT_TRUE(patient->Count("").ok());
+  std::cout << "they took " << 1000 * SecondsSince(start) << " ms\n";
+  EXPECT_LT(SecondsSince(start), 4) << "gRPC's pings would have found out after 5 to 10 s";
+}
+
 class LibraryCutTest : public LibraryTest {
  protected:
   LibraryCutTest() : LibraryTest({.has_proxies = true}) {}

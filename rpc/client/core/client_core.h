@@ -62,11 +62,12 @@ class ClientCore {
   template <typename Request>
   uint64_t Start(Operation::Kind kind, Request request, Callback<typename MethodOf<Request>::Response> done,
                  const CallOptions& call, size_t endpoint = 0) {
-    const bool may_be_hedged = kind == Operation::Kind::kLocalRead && IsWorthHedging(request);
+    const bool may_take_long = MayTakeLong(request);
     const bool waits_briefly = WaitsBriefly(request);
     OperationPtr operation = MakeOperation(kind, std::move(request), std::move(done));
     operation->endpoint = endpoint;
-    operation->may_be_hedged = may_be_hedged;
+    operation->may_be_hedged = kind == Operation::Kind::kLocalRead;
+    operation->may_take_long = may_take_long;
     operation->waits_briefly = waits_briefly;
     return Submit(std::move(operation), call);
   }
@@ -120,6 +121,7 @@ class ClientCore {
   struct Signs {
     Time heard_at = Time::min();         // when it last answered anything
     Time unanswered_since = kTimeNever;  // when the first attempt was sent that has timed out since then
+    Time probed_at = kTimeNever;         // when it was asked for a sign of life since then
   };
 
   uint64_t Submit(OperationPtr operation, const CallOptions& call);
@@ -176,6 +178,8 @@ class ClientCore {
   bool AwaitsSurvey(Operation& read, Time now, Work& work);
   void Probe(size_t endpoint, Time now, Work& work);
   void ExpectHedge(const Operation& read, Time now);
+  // Whether the node that a read was last sent to has left a probe unanswered. Sends one if none is out.
+  bool IsAtSilentNode(const Operation& read, Time now, Work& work);
   void Hedge(Operation& read, Time now, Work& work);
   std::optional<size_t> ChooseForHedge(const Operation& read, Time now) const;
   void OnHedgeAnswered(Operation& hedge, Work& work);

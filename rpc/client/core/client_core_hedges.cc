@@ -1,5 +1,6 @@
 // The part of `ClientCore` that keeps reads from waiting for one slow node where any node can answer them: after a
-// moment a copy goes to another, and the first answer counts. (Dean and Barroso, "The Tail at Scale", 2013.)
+// moment a copy goes to another, and the first answer counts. (Dean and Barroso, "The Tail at Scale", 2013.) A read
+// that may take long anywhere is copied only if its node does not answer a probe either.
 
 #include <algorithm>
 
@@ -27,10 +28,20 @@ void ClientCore::OnHedgesDue() {
         loop_.At(due.at, [this] { OnHedgesDue(); });
         break;
       }
-      Hedge(*read, now, work);
+      !read->may_take_long || IsAtSilentNode(*read, now, work) ? Hedge(*read, now, work) : ExpectHedge(*read, now);
     }
   }
   Do(work);
+}
+
+bool ClientCore::IsAtSilentNode(const Operation& read, Time now, Work& work) {
+  const size_t endpoint = read.hedged_at.empty() ? read.endpoint : read.hedged_at.back();
+  Signs& signs = signs_[endpoint];
+  if (signs.probed_at != kTimeNever) return now - signs.probed_at >= options_.hedge_after;
+  if (signs.heard_at > now - options_.hedge_after) return false;
+  signs.probed_at = now;
+  Probe(endpoint, now, work);
+  return false;
 }
 
 void ClientCore::Hedge(Operation& read, Time now, Work& work) {

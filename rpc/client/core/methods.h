@@ -180,9 +180,9 @@ bool SuitsPipeline(const Request&) {
 
 // A count may keep a node busy for long, and a second node would take no less.
 template <typename Request>
-bool IsWorthHedging(const Request& request) {
-  if constexpr (requires { request.count_only(); }) return !request.count_only();
-  return true;
+bool MayTakeLong(const Request& request) {
+  if constexpr (requires { request.count_only(); }) return request.count_only();
+  return false;
 }
 
 template <typename Request>

@@ -85,6 +85,7 @@ class Operation {
 
   // Of a read that any node can answer.
   bool may_be_hedged = false;
+  bool may_take_long = false;          // It is hedged only if its node seems to have stopped.
   bool waits_briefly = false;          // It ends soon after a node has failed to catch up with its token.
   std::vector<uint64_t> hedges;        // ids; some may have ended
   std::vector<size_t> hedged_at;       // their endpoints

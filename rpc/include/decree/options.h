@@ -65,8 +65,8 @@ struct ClientOptions {
   // What the client has seen. Set it to share that among several clients; otherwise each has its own.
   std::shared_ptr<Consistency> consistency{};
   // A read that any node can answer is sent to one more node each time that it has waited so long; 0: never. These
-  // copies have a budget of their own, as large as `retry_budget`. Counts are not copied: one may keep a node busy for
-  // long.
+  // copies have a budget of their own, as large as `retry_budget`. A count may keep a node busy for long, so it is
+  // copied only if its node also leaves a probe unanswered for so long.
   std::chrono::nanoseconds hedge_after = std::chrono::milliseconds(20);
 
   // ---- Limits ----

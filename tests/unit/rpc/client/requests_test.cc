@@ -353,6 +353,27 @@ TEST_F(HedgeTest, NoneIsSentBeyondTheBudgetOrForAReadThatNeedsTheLeader) {
   EXPECT_EQ(sent_after(16), 16);
 }
 
+TEST_F(HedgeTest, ACountIsCopiedOnlyWhenItsNodeFallsSilent) {
+  Connect({.endpoints = {second_.address()},
+           .attempt_timeout = Seconds(600),
+           .sessions = false,
+           .hedge_after = Milliseconds(300)});
+  FloorOfNextWrite();
+  Future<v1::GetResponse> get = client_->Async(v1::GetRequest(), {.read = ReadOptions::Any()});
+  Answer(second_, "get {}");  // Now it is the first node's turn.
+  ASSERT_TRUE(get.Get().ok());
+  Future<v1::RangeResponse> count =
+      client_->Async(FromText<v1::RangeRequest>("count_only: true"), {.read = ReadOptions::Any()});
+  ASSERT_TRUE(Next().range().count_only());
+  for (int i = 0; i < 50; ++i) {
+    FloorOfNextWrite();
+    std::this_thread::sleep_for(Milliseconds(20));
+  }
+  EXPECT_EQ(second_.requests(), 1);
+  Answer(second_, "range {count: 7}");
+  EXPECT_EQ(count.Get()->count(), 7u);
+}
+
 TEST_F(HedgeTest, WhereNobodyHasWhatWasSeenTheErrorNamesTheNewest) {
   Connect({.endpoints = {second_.address(), third_.address()}, .attempt_timeout = Seconds(600)});
   ASSERT_TRUE(client_->consistency().Observe("9-abcdef").ok());
