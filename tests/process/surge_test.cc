@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cstdlib>
+#include <deque>
 #include <functional>
 #include <future>
 #include <iostream>
@@ -149,6 +150,29 @@ TEST_F(SurgeTest, OfTheLibraryWhileTheLeaderDies) {
     leader_ = cluster_.AwaitLeader(leader_);
     ballot_round_ = cluster_.StatusOf(leader_).ballot_round();
   });
+}
+
+// Each write waits for twice as long as an attempt is usually given.
+TEST_F(SurgeTest, OfAClientThatKeepsALongLineCostsItFewRetries) {
+  constexpr size_t kInFlight = 400;
+  const auto client =
+      Client::Create({.endpoints = AllEndpoints(), .timeout = Seconds(30), .attempt_timeout = Milliseconds(500)})
+          .value();
+  std::deque<Future<v1::PutResponse>> puts;
+  v1::PutRequest put;
+  put.set_key("k");
+  while (puts.size() < kInFlight) puts.push_back(client->Async(put));
+  const auto expired_in_rounds = [&](size_t rounds) {
+    const uint64_t before = Counts().expired();
+    for (size_t i = 0; i < rounds * kInFlight; ++i) {
+      EXPECT_EQ(puts.front().Get().status().message(), "");
+      puts.pop_front();
+      puts.push_back(client->Async(put));
+    }
+    return Counts().expired() - before;
+  };
+  EXPECT_GT(expired_in_rounds(3), 0u) << "the client has yet to learn how long the line is";
+  EXPECT_LT(expired_in_rounds(2), kInFlight / 4);
 }
 
 // A stream is paused after 75 requests, and all others wait on the way.

@@ -83,7 +83,9 @@ Duration ClientCore::PatienceFor(const Operation& operation, Time now) const {
   // Each endpoint that may still have to be tried gets its part.
   const auto shares = std::min<int64_t>(kSharesMax, endpoints_.size());
   const Duration share = left / std::max<int64_t>(shares - operation.silences, 1);
-  return std::min({left, options_.attempt_timeout, std::max(share, kShareMin)});
+  const Duration usual = std::min(options_.attempt_timeout, std::max(share, kShareMin));
+  const Duration in_line = operation.IsWrite() ? write_times_[operation.endpoint].Patience(now) : Duration::zero();
+  return std::min(left, std::max(usual, in_line));
 }
 
 void ClientCore::OnConnectTimePassed(uint64_t id, int attempt) {
@@ -103,14 +105,15 @@ void ClientCore::OnAttemptEnded(Operation& operation) {
   Work work;
   {
     const std::lock_guard lock(mutex_);
-    if (operation.end.status.ok() || operation.end.detail.has_value())
-      signs_[operation.endpoint] = {.heard_at = loop_.Now()};
-    operation.end.status.ok() ? OnAnswered(operation, work) : OnFailed(operation, work);
+    const Time now = loop_.Now();
+    if (operation.end.status.ok() || operation.end.detail.has_value()) signs_[operation.endpoint] = {.heard_at = now};
+    operation.end.status.ok() ? OnAnswered(operation, now, work) : OnFailed(operation, now, work);
   }
   Do(work);
 }
 
-void ClientCore::OnAnswered(Operation& operation, Work& work) {
+void ClientCore::OnAnswered(Operation& operation, Time now, Work& work) {
+  if (operation.IsWrite()) write_times_[operation.endpoint].Note(now - operation.sent_at, now);
   operation.asked_leader_only ? endpoints_.OnLed(operation.endpoint) : endpoints_.OnAnswered(operation.endpoint);
   budget_.OnSuccess();
   hedge_budget_.OnSuccess();
@@ -119,8 +122,7 @@ void ClientCore::OnAnswered(Operation& operation, Work& work) {
   End(operation, OkStatus(), work);
 }
 
-void ClientCore::OnFailed(Operation& operation, Work& work) {
-  const Time now = loop_.Now();
+void ClientCore::OnFailed(Operation& operation, Time now, Work& work) {
   if (operation.aborted.has_value()) {
     operation.may_have_run |= ReadAttemptError(operation.end, "", Duration::zero()).may_have_run;
     return EndWith(operation, *operation.aborted, work);

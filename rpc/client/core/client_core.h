@@ -28,6 +28,7 @@
 #include "rpc/client/policy/endpoints.h"
 #include "rpc/client/policy/retry_budget.h"
 #include "rpc/client/policy/session_numbers.h"
+#include "rpc/client/policy/write_time.h"
 
 namespace decree::rpc {
 
@@ -185,8 +186,8 @@ class ClientCore {
   void OnHedgeAnswered(Operation& hedge, Work& work);
   // Notes a node's refusal of a read or of its hedge, if that is for lack of the token's revision.
   void NoteBehind(const Operation& operation, const AttemptError& error, Time now);
-  void OnAnswered(Operation& operation, Work& work);
-  void OnFailed(Operation& operation, Work& work);
+  void OnAnswered(Operation& operation, Time now, Work& work);
+  void OnFailed(Operation& operation, Time now, Work& work);
   // Why the attempt has failed, and whether its node is to blame.
   AttemptError Diagnose(const Operation& operation, Time now);
   void Retry(Operation& operation, const AttemptError& error, Time now, Work& work);
@@ -215,7 +216,8 @@ class ClientCore {
   std::condition_variable_any has_room_;
   size_t waiting_for_room_ = 0;  // threads
   Endpoints endpoints_;
-  std::vector<Signs> signs_;  // by endpoint
+  std::vector<Signs> signs_;            // by endpoint
+  std::vector<WriteTime> write_times_;  // by endpoint
   Distances distances_;
   RetryBudget budget_;
   RetryBudget hedge_budget_;

@@ -29,6 +29,7 @@ ClientCore::ClientCore(ClientOptions options)
       seen_(options_.consistency != nullptr ? options_.consistency : std::make_shared<Consistency>()),
       endpoints_(options_.endpoints, 0, options_.broken_time),
       signs_(options_.endpoints.size()),
+      write_times_(options_.endpoints.size()),
       distances_(options_.endpoints.size()),
       budget_(options_.retry_budget, Time()),
       hedge_budget_(options_.retry_budget, Time()),

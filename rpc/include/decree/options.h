@@ -46,7 +46,7 @@ struct ClientOptions {
   std::chrono::nanoseconds timeout = std::chrono::seconds(5);
   // The longest wait for one node's answer before another is asked. A request that is safe to repeat divides what is
   // left of `timeout` among the nodes. A single endpoint is given all of it, and so is one that was sent a request that
-  // must not be repeated.
+  // must not be repeated. A write is given at least twice as long as writes have lately taken at that node.
   std::chrono::nanoseconds attempt_timeout = std::chrono::seconds(2);
 
   // ---- Writes ----

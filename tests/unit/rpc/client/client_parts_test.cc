@@ -10,6 +10,7 @@
 #include "rpc/client/policy/endpoints.h"
 #include "rpc/client/policy/retry_budget.h"
 #include "rpc/client/policy/session_numbers.h"
+#include "rpc/client/policy/write_time.h"
 
 namespace decree::rpc {
 namespace {
@@ -17,6 +18,17 @@ namespace {
 using testing::HasSubstr;
 
 constexpr Time kNow{Seconds(100)};
+
+TEST(WriteTimeTest, TheLongestCountsAndFades) {
+  WriteTime time;
+  const Time start{Seconds(100)};
+  EXPECT_EQ(time.Patience(start), Duration::zero());
+  time.Note(Seconds(1), start);
+  time.Note(Milliseconds(1), start);
+  EXPECT_EQ(time.Patience(start), Seconds(2));
+  EXPECT_EQ(time.Patience(start + Seconds(2)), Seconds(1));
+  EXPECT_EQ(time.Patience(start + Seconds(5)), Duration::zero());
+}
 
 TEST(DistancesTest, TheNearestChangesOnlyForOneThatIsClearlyNearer) {
   Distances distances(3);
