@@ -1,21 +1,24 @@
 #!/usr/bin/env bash
 # What each read mode costs at each of five nodes, where they are near each other and where they are not.
 #
-#   reads.sh [--round-trips "MS..."] [--duration SECONDS] [--in-flight N] [--plot FILE] [--base-port P]
+#   reads.sh [--round-trips "MS..."] [--duration SECONDS] [--in-flight N] [--pairs N] [--plot FILE] [--base-port P]
 #
 # By default 0 and 10 ms between any two nodes, 3 seconds of gets for each mode and node, 64 in flight, and fifteen ports
 # from 17001 on. The client is near all nodes. Another one puts a hundred keys a second meanwhile.
+#
+# Stale and bounded reads differ by less than a machine drifts, so at each node they also take turns, in 8 short pairs.
 set -euo pipefail
 
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 bin=${DECREE_BIN:-$top/build/bin}
-round_trips="0 10" duration=3 in_flight=64 plot= base_port=17001 count=5
+round_trips="0 10" duration=3 in_flight=64 pairs=8 plot= base_port=17001 count=5
 source "$top/bench/options.sh"
-read_options "round-trips=numbers duration=number in-flight=number plot=file base-port=number" "$@"
+read_options "round-trips=numbers duration=number in-flight=number pairs=number plot=file base-port=number" "$@"
 source "$top/bench/distant_cluster.sh"
 
 nodes=$(mktemp -d)
 trap 'end_processes; rm -rf "$nodes"' EXIT
+touch "$nodes/pairs"
 load=("$bin/decree-bench" --keys 10000)
 
 status_of() { "$bin/decree" --endpoints "$1" status --json || true; }
@@ -30,6 +33,21 @@ measure() {  # MODE ENDPOINT
   echo "[$round_trip, \"$1\", \"$2\", $before, ${result//$'\n'/}, $(status_of "$2")]" >>"$nodes/results"
 }
 
+# Adds a line for each pair: the distance, and the results of stale and of bounded reads.
+measure_pairs() {  # ENDPOINT
+  local order=(stale bounded=200ms) mode pair
+  local -A of
+  for ((pair = 0; pair < pairs; ++pair)); do
+    for mode in "${order[@]}"; do
+      of[${mode%=*}]=$("${load[@]}" --endpoints "$1" --load get --read "$mode" --read-at "$1" \
+        --in-flight "$in_flight" --warm-up 50ms --duration 300ms --json | tr -d '\n') ||
+        [ -n "${of[${mode%=*}]}" ] || fail "$mode reads at $1 have failed"
+    done
+    echo "[$round_trip, ${of[stale]}, ${of[bounded]}]" >>"$nodes/pairs"
+    order=("${order[1]}" "${order[0]}")
+  done
+}
+
 for round_trip in $round_trips; do
   decree_up
   "${load[@]}" --endpoints "$endpoints" --in-flight 256 --preload-only >/dev/null
@@ -38,7 +56,8 @@ for round_trip in $round_trips; do
   for endpoint in ${endpoints//,/ }; do
     echo "$round_trip ms: $endpoint" >&2
     for mode in linearizable quorum at-least bounded=200ms stale; do measure "$mode" "$endpoint"; done
+    measure_pairs "$endpoint"
   done
   end_processes
 done
-python3 "$top/bench/reads_report.py" "$nodes/results" ${plot:+"$plot"}
+python3 "$top/bench/reads_report.py" "$nodes/results" "$nodes/pairs" ${plot:+"$plot"}

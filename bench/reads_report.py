@@ -1,5 +1,6 @@
-"""Prints what reads.sh has measured as tables, and draws it: reads_report.py RESULTS [SVG-FILE]"""
+"""Prints what reads.sh has measured as tables, and draws it: reads_report.py RESULTS PAIRS [SVG-FILE]"""
 
+import collections
 import json
 import math
 import statistics
@@ -42,9 +43,17 @@ def print_table(runs):
     for mode, row in by_mode.items():
         cells = ["%.0f (%.2f, %.1f)" % (run.throughput, run.p50_ms, run.p99_ms) for run in row]
         print("|", " | ".join([mode, *cells]), "|", sum(run.errors for run in row), "|", sum(run.confirmed for run in row), "|")
-    bounded = next(row for mode, row in by_mode.items() if mode.startswith("bounded"))
-    ratios = [stale.throughput / run.throughput for stale, run in zip(by_mode["stale"], bounded)]
-    print("\nstale by bounded: %s; median %.2f" % (", ".join("%.2f" % ratio for ratio in ratios), statistics.median(ratios)))
+
+
+def print_pairs(path):
+    ratios = collections.defaultdict(list)
+    with open(path) as lines:
+        for round_trip, stale, bounded in map(json.loads, lines):
+            ratios[round_trip].append(stale["throughput"] / max(bounded["throughput"], 1))
+    for round_trip, row in ratios.items():
+        mean = statistics.geometric_mean(row)
+        error = mean * statistics.stdev(map(math.log, row)) / math.sqrt(len(row))
+        print("\nstale by bounded, %d ms: %.2f, give or take %.2f" % (round_trip, mean, error))
 
 
 def text(x, y, words, anchor="start"):
@@ -86,12 +95,13 @@ def draw(runs, by_distance):
     yield "</svg>"
 
 
-def main(results, plot=None):
+def main(results, pairs, plot=None):
     with open(results) as lines:
         runs = [read_run(line) for line in lines]
     by_distance = [[run for run in runs if run.round_trip == ms] for ms in distinct(run.round_trip for run in runs)]
     for some in by_distance:
         print_table(some)
+    print_pairs(pairs)
     if plot is not None:
         with open(plot, "w") as file:
             file.write("\n".join(draw(runs, by_distance)) + "\n")
