@@ -17,6 +17,8 @@ class Leadership {
   Leadership(const EventLoop& loop, const paxos::Node& node) : loop_(loop), node_(node) {}
 
   bool IsOwn() const { return replica().role() == paxos::Role::kLeader; }
+  // A leader that is handing over still leads, but proposes nothing more.
+  bool MayPropose() const { return IsOwn() && !replica().proposer().is_closed(); }
   paxos::NodeId self() const { return replica().self().node; }
   // This node's name, such as "n1".
   std::string Name() const { return StrCat("n", self().value()); }

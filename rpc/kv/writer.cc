@@ -138,10 +138,10 @@ class Writer::Write final : public WriteLine::Job, public std::enable_shared_fro
   // The node that can carry the write out now. If there is none, the write has ended, or waits for one.
   NodeId FindLeader() {
     const Leadership& leadership = writer_.leadership_;
-    waits_for_disk_ = false;
     SendAway();
     const NodeId leader = leadership.IsOwn() ? leadership.self() : leadership.LiveLeader();
-    const bool has_leader = leader == leadership.self() ? leadership.IsOwn() : writer_.forwarder_.IsConnected(leader);
+    const bool has_leader =
+        leader == leadership.self() ? leadership.MayPropose() : writer_.forwarder_.IsConnected(leader);
     if (writer_.is_closing_) {
       Fail(leadership.Closing());
     } else if (waiters_.empty()) {
@@ -223,6 +223,7 @@ class Writer::Write final : public WriteLine::Job, public std::enable_shared_fro
   void Propose() {
     state_ = State::kProposed;
     waits_since_ = kTimeNever;
+    waits_for_disk_ = false;
     writer_.proposed_weight_ += claim_.weight;
     writer_.node_.Propose(
         command_, give_up_at_, [self = shared_from_this()](ProposalEnd end) { self->OnProposalEnd(std::move(end)); },
@@ -282,6 +283,7 @@ class Writer::Write final : public WriteLine::Job, public std::enable_shared_fro
   void Forward(NodeId leader) {
     state_ = State::kForwarded;
     forwarded_to_ = leader;
+    waits_for_disk_ = false;
     number_ = writer_.forwarder_.Forward(
         leader, command_, give_up_at_,
         [self = shared_from_this()](ForwardEnd end) { self->OnForwarded(std::move(end)); }, Forwarder::Kind::kCommand,
@@ -346,6 +348,7 @@ class Writer::Write final : public WriteLine::Job, public std::enable_shared_fro
   void WaitForLeader() {
     state_ = State::kWaiting;
     crowded_ = paxos::kNoNode;
+    waits_for_disk_ = false;
     const Time now = writer_.loop_.Now();
     waits_since_ = std::min(waits_since_, now);
     const bool has_waited = now - waits_since_ >= writer_.room_.patience();
@@ -391,6 +394,7 @@ class Writer::Write final : public WriteLine::Job, public std::enable_shared_fro
 
   Failure NoTurnInTime() const {
     const Leadership& leadership = writer_.leadership_;
+    if (waits_for_disk_) return leadership.DiskFull(needed_);
     return NotExecuted(StatusCode::DEADLINE_EXCEEDED,
                        StrCat("the deadline has passed before ", leadership.Name(), " could ",
                               leadership.IsOwn() ? "propose" : "forward", " the write", kNotCarriedOut));
@@ -486,9 +490,9 @@ class Writer::Write final : public WriteLine::Job, public std::enable_shared_fro
   Time give_up_at_;                // of the latest attempt
   Time waits_since_ = kTimeNever;  // since when it has waited for a leader
   NodeId forwarded_to_;
-  uint64_t number_ = 0;  // the forwarder's number for it
-  NodeId crowded_;       // the node that had no room for the latest attempt
-  bool waits_for_disk_ = false;
+  uint64_t number_ = 0;             // the forwarder's number for it
+  NodeId crowded_;                  // the node that had no room for the latest attempt
+  bool waits_for_disk_ = false;     // the latest attempt has found it full
   bool was_lost_sight_of_ = false;  // a copy was forwarded, and its outcome is unknown
 };
 

@@ -158,19 +158,18 @@ TEST_F(AdminOfThreeTest, WhoeverAsksDuringATransferIsNotSentBackHere) {
   client_.Send("/decree.v1.KV/Put", put);
   node_.TurnUntil([this] { return node_.admission().requests() == 1; });
   BeginTransfer(2);
-  v1::RequestBatch batch;
-  batch.add_requests()->set_time_left_us(100'000);
-  *batch.mutable_requests(0)->mutable_put() = put;
-  Caller::Call& stream = client_.Begin("/decree.v1.KV/Pipeline");
-  client_.Write(stream, batch);
-  v1::ResponseBatch answers;
-  ASSERT_TRUE(client_.Read(stream, answers));
+  node_.TurnUntil([this] { return node_.node().replica().proposer().is_closed(); });
+  node_.is_stuck = true;  // The transfer does not end, however much time passes.
+  Caller::Call& call = client_.Send("/decree.v1.KV/Put", put, Seconds(20));
+  node_.TurnUntil([this] { return node_.admission().requests() == 2; });
+  node_.Pass(Seconds(20));
+  const auto refused = client_.AnswerTo<v1::PutResponse>(call);
+  node_.is_stuck = false;
   EXPECT_EQ(node_.node().replica().leader(), paxos::NodeId(1)) << "it has not handed over yet";
-  const v1::RequestError& refused = answers.responses(0).error();
-  EXPECT_EQ(refused.code(), StatusCode::UNAVAILABLE);
-  EXPECT_THAT(refused.message(), HasSubstr("n1 is handing leadership over"));
-  EXPECT_EQ(refused.detail().reason(), v1::ErrorDetail::REASON_ASK_ANOTHER);
-  EXPECT_EQ(refused.detail().leader(), 0u);
+  EXPECT_EQ(refused.status.error_code(), StatusCode::UNAVAILABLE);
+  EXPECT_THAT(refused.status.error_message(), HasSubstr("n1 is handing leadership over"));
+  EXPECT_EQ(refused.detail.reason(), v1::ErrorDetail::REASON_ASK_ANOTHER);
+  EXPECT_EQ(refused.detail.leader(), 0u);
 }
 
 TEST_F(AdminOfThreeTest, AnHeirThatDoesNotStandIsTold) {

@@ -18,12 +18,7 @@ namespace decree::rpc {
 namespace {
 
 using grpc::StatusCode;
-using testing::AllOf;
-using testing::Each;
-using testing::Ge;
 using testing::HasSubstr;
-using testing::Le;
-using testing::SizeIs;
 
 // What clients ask of one node.
 class ServiceTest : public testing::Test {
@@ -312,6 +307,25 @@ TEST_F(KvServiceTest, ANodeThatStopsSendsWhoeverAsksToAnother) {
   EXPECT_EQ(put.detail.reason(), v1::ErrorDetail::REASON_ASK_ANOTHER);
 }
 
+// It tries again and again, and its time may run out while it stands in line once more.
+TEST_F(KvServiceTest, ADeleteThatHasWaitedForTheDiskInVainIsToldSo) {
+  node_.node().SetDisk({.room = paxos::Room::kNone, .missing_bytes = 5 << 20, .directory = "data"});
+  node_.TurnUntil([this] { return node_.node().replica().FindFullDisk(paxos::Room::kToFree).has_value(); });
+  v1::DeleteRequest request;
+  request.set_key("k");
+  const auto refusals = [] { return RareCase::Counts().at("a write waits because too many do"); };
+  const uint64_t before = refusals();
+  Caller::Call& call = Send("Delete", request);
+  node_.TurnUntil([&] { return refusals() > before; });
+  node_.is_stuck = true;
+  node_.TurnUntil([this] { return node_.kv().write_counts().waiting() == 1; });
+  node_.Pass(Seconds(10));
+  const auto refused = client_.AnswerTo<v1::DeleteResponse>(call);
+  node_.is_stuck = false;
+  EXPECT_EQ(refused.detail.reason(), v1::ErrorDetail::REASON_DISK_FULL);
+  EXPECT_THAT(refused.status.error_message(), HasSubstr("lacks 5 MiB of room at data"));
+}
+
 // ---- The same, with room for two requests ----
 
 class CrowdedKvServiceTest : public KvServiceTest {
@@ -382,17 +396,16 @@ TEST_F(FullQueueTest, AWriteThatFindsNoRoomThereTriesAgain) {
 }
 
 TEST_F(FullQueueTest, AWriteThatFindsNoRoomInTimeWasNotCarriedOut) {
-  std::vector<std::string> refusals;
-  for (Caller::Call* call : FillUp(Milliseconds(300))) {
+  const std::vector<Caller::Call*> calls = FillUp(Seconds(10));
+  node_.Pass(Seconds(10));
+  for (Caller::Call* call : calls) {
     const auto put = client_.AnswerTo<v1::PutResponse>(*call);
-    if (put.detail.outcome() != v1::ErrorDetail::OUTCOME_NOT_EXECUTED) continue;
     EXPECT_EQ(put.status.error_code(), StatusCode::DEADLINE_EXCEEDED);
-    refusals.push_back(put.status.error_message());
+    EXPECT_EQ(put.detail.outcome(), v1::ErrorDetail::OUTCOME_NOT_EXECUTED);
+    EXPECT_THAT(put.status.error_message(), HasSubstr("before n1 could propose the write"));
   }
-  // Less than six if a slow machine lets the client give up before it is told.
-  EXPECT_THAT(refusals, SizeIs(AllOf(Ge(1), Le(6))));
-  EXPECT_THAT(refusals, Each(HasSubstr("before n1 could propose the write; the write was not carried out")));
   node_.is_stuck = false;
+  node_.AwaitLeadership();
   node_.TurnUntil([this] { return node_.admission().requests() == 0; });
   for (const char* key : {"a", "f"}) EXPECT_FALSE(Get(key).response.found());
   EXPECT_EQ(node_.kv().write_counts().expired(), 6u);
