@@ -137,7 +137,8 @@ int Main(int argc, char** argv) {
   if (!TakeArguments(arguments, options)) return 2;
   google::InitGoogleLogging(argv[0]);
   FLAGS_logtostderr = true;
-  FLAGS_minloglevel = options.run.trace ? google::INFO : google::ERROR;
+  // Nodes report as errors the faults that were injected on purpose.
+  FLAGS_minloglevel = options.run.trace ? google::INFO : google::FATAL;
   return RunCampaign(options) ? 0 : 1;
 }
 

@@ -28,7 +28,11 @@ void ClientCore::OnHedgesDue() {
         loop_.At(due.at, [this] { OnHedgesDue(); });
         break;
       }
-      !read->may_take_long || IsAtSilentNode(*read, now, work) ? Hedge(*read, now, work) : ExpectHedge(*read, now);
+      if (!read->may_take_long || IsAtSilentNode(*read, now, work)) {
+        Hedge(*read, now, work);
+      } else {
+        ExpectHedge(*read, now);
+      }
     }
   }
   Do(work);
