@@ -6,11 +6,15 @@
 #include <iostream>
 #include <optional>
 #include <random>
+#include <sstream>
 #include <string>
 #include <vector>
 
 #include <glog/logging.h>
 #include <CLI/CLI.hpp>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/strip.h"
 
 #include "decree/client.h"
 #include "paxos/base/status.h"
@@ -44,6 +48,21 @@ std::optional<Prefer> PreferenceNamed(const std::string& name) {
   return name == "nearest" ? Prefer::kNearest : name == "leader" ? Prefer::kLeader : Prefer::kSpread;
 }
 
+// Parsing may have failed before it came to --json.
+bool AsksForJson(const std::vector<std::string>& words) {
+  const auto options_end = std::ranges::find(words, "--");
+  return std::find(words.begin(), options_end, "--json") != options_end;
+}
+
+int TellWrongUsage(bool as_json, const std::string& text) {
+  if (!as_json) {
+    std::cerr << text;
+    return kWrongUsage;
+  }
+  constexpr absl::string_view kName = "decree: ";
+  return Fail({.json = true}, absl::InvalidArgumentError(absl::StripPrefix(absl::StripAsciiWhitespace(text), kName)));
+}
+
 int Main(int argc, char** argv) {
   FLAGS_logtostderr = true;
   FLAGS_minloglevel = google::ERROR;
@@ -64,7 +83,11 @@ int Main(int argc, char** argv) {
   AddKeyCommands(app, arguments);
   AddFileCommands(app, arguments);
   AddClusterCommands(app, arguments);
-  const std::optional<int> exit_code = all.Parse(std::vector<std::string>(argv + 1, argv + argc), std::cout, std::cerr);
+  const std::vector<std::string> words(argv + 1, argv + argc);
+  std::ostringstream complaints;
+  const std::optional<int> exit_code = all.Parse(words, std::cout, complaints);
+  if (exit_code == kWrongUsage) return TellWrongUsage(arguments.output.json || AsksForJson(words), complaints.str());
+  std::cerr << complaints.str();
   if (exit_code.has_value()) return *exit_code;
 
   ClientOptions options;
@@ -76,8 +99,10 @@ int Main(int argc, char** argv) {
   options.read.monotonic = false;  // Each read is as --read says.
   options.sessions = arguments.has_session;
   Result<std::unique_ptr<Client>> client = Client::Create(std::move(options));
-  if (!client.ok()) return all.Refuse("--" + client.status().message(), std::cerr);
-  return arguments.run(**client);
+  if (client.ok()) return arguments.run(**client);
+  std::ostringstream refusal;
+  all.Refuse("--" + client.status().message(), refusal);
+  return TellWrongUsage(arguments.output.json, refusal.str());
 }
 
 }  // namespace

@@ -102,6 +102,12 @@ class Importer {
   uint64_t next_line_ = 1;
 };
 
+// Before an import that has failed so is tried again.
+const char* FirstToDo(const Status& failure) {
+  if (absl::IsInvalidArgument(failure)) return "when that line is corrected, ";
+  return absl::IsDataLoss(failure) ? "given the whole export, " : "";
+}
+
 }  // namespace
 
 int Import(Client& client, const Output& output, std::istream& in, const ImportRequest& request) {
@@ -117,8 +123,9 @@ int Import(Client& client, const Output& output, std::istream& in, const ImportR
   }
   Importer importer(client, in, request, bytes_checked);
   if (const Status status = importer.Run(); !status.ok()) {
-    Fail(output, Reworded(status, StrCat(status.message(), " (imported ", CountText(importer.done()),
-                                         "; the same command with --from-line ", importer.next_line(), " goes on)")));
+    Fail(output,
+         Reworded(status, StrCat(status.message(), " (imported ", CountText(importer.done()), "; ", FirstToDo(status),
+                                 "the same command with --from-line ", importer.next_line(), " goes on)")));
     return InterruptedBy() == 0 ? kFailed : kInterrupted + InterruptedBy();
   }
   if (request.from_line > importer.next_line()) {

@@ -40,7 +40,7 @@ void PrintKeyAndValue(const Output& output, const KeyView& kv) {
 struct Count {
   uint64_t keys = 0;
   uint64_t revision = 0;
-  std::string token;
+  v1::ResponseHeader header;  // of the first part, which has fixed the revision
 };
 
 // In parts, so that no request takes longer than it may, however many keys there are.
@@ -51,7 +51,9 @@ StatusOr<Count> CountKeys(Client& client, v1::RangeRequest range) {
   for (Count count;;) {
     range.set_limit(static_cast<uint32_t>(std::min(kPartKeys, limit - count.keys)));
     ASSIGN_OR_RETURN(const v1::RangeResponse part, client.Range(range));
-    count = {.keys = count.keys + part.count(), .revision = part.revision(), .token = part.header().token()};
+    if (count.revision == 0) count.header = part.header();
+    count.revision = part.revision();
+    count.keys += part.count();
     if (count.keys >= limit || !ContinueAfter(part, range)) return count;
   }
 }
@@ -60,7 +62,9 @@ int PrintCount(Client& client, const Output& output, v1::RangeRequest range) {
   const StatusOr<Count> count = CountKeys(client, std::move(range));
   if (!count.ok()) return Fail(output, count.status());
   if (output.json) {
-    PrintJson(std::cout, {{"count", count->keys}, {"revision", count->revision}, {"token", count->token}});
+    nlohmann::json object = ToJson(count->header);
+    object.update({{"count", count->keys}, {"revision", count->revision}});
+    PrintJson(std::cout, object);
   } else {
     std::cout << count->keys << '\n';
   }
@@ -199,7 +203,7 @@ int History(Client& client, const Output& output, v1::HistoryRequest request) {
     const StatusOr<v1::HistoryResponse> page = client.History(request);
     if (!page.ok()) return Fail(output, page.status());
     if (is_first && page->changes().empty()) {
-      std::cerr << "decree: no such key, from revision " << page->oldest_revision() << " on\n";
+      Fail(output, absl::NotFoundError(StrCat("no such key, from revision ", page->oldest_revision(), " on")));
       return kNoSuchKey;
     }
     for (const v1::KeyValue& change : page->changes()) PrintChange(output, change);

@@ -249,7 +249,8 @@ Failure RefusalOf(const v1::CommandResult& result) {
     case v1::CommandResult::REFUSAL_GUARD:
       return Unmet(Detail::REASON_GUARD, GuardText(result), result);
     case v1::CommandResult::REFUSAL_NOT_A_NUMBER:
-      return Unmet(Detail::REASON_NOT_A_NUMBER, "the key's value is not a decimal number of 64 bits", result);
+      return Unmet(Detail::REASON_NOT_A_NUMBER,
+                   "the key's value is not a decimal number of 64 bits, without spaces or a line end", result);
     case v1::CommandResult::REFUSAL_OUT_OF_BOUNDS:
       return Unmet(Detail::REASON_OUT_OF_BOUNDS,
                    StrCat("the counter is at ", result.numbers().before(), ", and the sum would be out of bounds"),

@@ -138,9 +138,15 @@ class Arrangement {
     if (has_first) options_.push_back(word.substr(equals + 1));
     const int values = option->get_items_expected_min();
     for (int taken = has_first ? 1 : 0; taken < values; ++taken) {
-      if (next == arguments.size())
-        return Wrong(StrCat(name, " needs ", values == 1 ? "a value" : StrCat(values, " values")));
-      options_.push_back(arguments[next++]);
+      const std::string needs = StrCat(name, " needs ", values == 1 ? "a value" : StrCat(values, " values"));
+      if (next == arguments.size()) return Wrong(needs);
+      const std::string& value = arguments[next++];
+      // Most likely a variable of a script was empty, and not quoted.
+      if (value.starts_with("--") && Find(value.substr(0, value.find('='))) != nullptr) {
+        return Wrong(StrCat(needs, ", and ", value, " is an option",
+                            values == 1 ? StrCat("; if it is the value, write ", name, "=", value) : ""));
+      }
+      options_.push_back(value);
     }
     return OkStatus();
   }

@@ -3,7 +3,8 @@
 //
 // Left to itself CLI11 takes a key for a command of the same name, "++" for the end of a command, and the next word for
 // the value of "--option=". So the arguments are first put into an order that leaves it no choice: commands, options,
-// "--", and all other words. What is not known is refused here, with the nearest name that there is.
+// "--", and all other words. The name of an option is never taken for the value of the one before it. What is not known
+// is refused here, with the nearest name that there is.
 //
 // `PROGRAM help COMMAND` is the same as `PROGRAM COMMAND --help`. Wrong usage ends every program with 2.
 

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """A small client of Decree that needs nothing but gRPC, and carries out each write once, whichever nodes die.
 
-    sessions.py COUNT HOST:PORT...
+    sessions.py COUNT HOST:PORT[,HOST:PORT]...
 
 puts a key, and then counts it up by COUNT gets and swaps. README.md says how to generate the two modules below.
 """
@@ -75,9 +75,9 @@ class Client:
 
 
 def main():
-    if len(sys.argv) < 3:
+    if len(sys.argv) < 3 or not sys.argv[1].isdigit():
         sys.exit(__doc__)
-    client = Client(sys.argv[2:])
+    client = Client(",".join(sys.argv[2:]).split(","))
     client.put(b"python/count", b"0")
     for _ in range(int(sys.argv[1])):
         old = client.get(b"python/count")

@@ -1,5 +1,6 @@
 // The syntax of the commands that read and write files.
 
+#include <cerrno>
 #include <filesystem>
 #include <fstream>
 #include <iostream>
@@ -19,7 +20,8 @@ int ImportFile(Client& client, const Arguments& arguments) {
   std::ifstream file(arguments.file, std::ios::binary);
   std::error_code unknown;
   if (!file || std::filesystem::is_directory(arguments.file, unknown)) {
-    return Fail(arguments.output, absl::NotFoundError(StrCat(arguments.file, ": cannot be read")));
+    return Fail(arguments.output,
+                absl::ErrnoToStatus(file ? EISDIR : errno, StrCat(arguments.file, ": cannot be read")));
   }
   const auto bytes = std::filesystem::file_size(arguments.file, unknown);
   if (!unknown) request.bytes_total = bytes;
@@ -56,6 +58,7 @@ void AddExport(CLI::App& app, Arguments& arguments) {
                     "Goes on with what an interrupted export has left, at the revision that it had");
   AddRead(*command, arguments.export_request.read);
   command->callback([&arguments] {
+    if (arguments.export_request.file == "/dev/stdout") arguments.export_request.file = "-";
     arguments.run = [&arguments](Client& client) { return Export(client, arguments.output, arguments.export_request); };
   });
 }

@@ -83,6 +83,9 @@ CLI::Option_group* AddExpectation(CLI::App& command, Request& request, const cha
 template <typename Request>
 CLI::Option* AddBounds(CLI::App& command, Request& request) {
   const auto set = [&request](const CLI::results_t& bounds) {
+    if (!bounds.at(1).empty() && bounds.at(1) < bounds.at(0)) {
+      throw CLI::ValidationError("--range", "END comes before FIRST; the lower one is first, also with --reverse");
+    }
     request.set_first(bounds.at(0));
     request.set_end(bounds.at(1));
     return true;
@@ -284,10 +287,12 @@ void AddGet(CLI::App& app, Arguments& arguments) {
   get->footer("Several keys are read one by one. To see them at one revision, use txn or list.\n" + get->get_footer());
   CLI::Option* const keys = AddKeys(*get, arguments.keys)->required();
   // What etcd's get does, too.
-  for (const char* name : {"--prefix", "--range", "--revision"}) {
-    const auto refuse = [name] { throw CLI::ValidationError(name, "that is an option of decree list"); };
-    get->add_flag_callback(name, refuse)->group("");
-  }
+  const auto refuse = [get](const char* name, const char* instead) {
+    get->add_flag_callback(name, [=] { throw CLI::ValidationError(name, instead); })->group("");
+  };
+  refuse("--prefix", "for many keys, write decree list PREFIX");
+  refuse("--range", "for many keys, write decree list --range FIRST END");
+  refuse("--revision", "for a key as it was, write decree history KEY --revision NUMBER --limit 1");
   AddRead(*get, arguments.read);
   get->callback([&arguments, keys] {
     arguments.run = [&arguments, keys](Client& client) {

@@ -33,7 +33,8 @@ StatusOr<v1::TxnRequest> ReadTxn(const std::string& file) {
   }
   if (!in.eof() || !CheckStandardInput().ok()) return absl::NotFoundError(StrCat(name, ": cannot be read"));
   StatusOr<v1::TxnRequest> txn = ParseTxn(text);
-  return txn.ok() ? std::move(txn) : absl::InvalidArgumentError(StrCat(name, ":", txn.status().message()));
+  if (txn.ok()) return txn;
+  return absl::InvalidArgumentError(StrCat(name, ":", txn.status().message(), " (decree txn --help has the format)"));
 }
 
 }  // namespace

@@ -172,11 +172,12 @@ expect 1 decree import "$work/cut" && says "had 2000 keys, and the file has 1999
 # What was interrupted goes on from the line that is named.
 printf 'a\t1\n# a note\nno tab\n\nc\t3\n' >"$work/lines"
 expect 1 decree import "$work/lines" && says "line 3" && says "nothing was imported"
-expect 1 decree import - <"$work/lines" && says "line 3" && says "imported 1 key;" && says "--from-line 3"
+expect 1 decree import - <"$work/lines" && says "line 3" && says "imported 1 key; when that line is corrected" &&
+  says "--from-line 3"
 sed -i 's/no tab/b\t2/' "$work/lines"
 expect 0 decree import "$work/lines" --from-line 3 && says "imported 2 keys"
 expect 0 decree get b && [ "$(cat "$work/out")" = 2 ]
-expect 1 decree import "$work/absent" && says "cannot be read"
+expect 1 decree import "$work/absent" && says "cannot be read: No such file"
 expect 1 decree import "$work/lines" --from-line 9 && says "is beyond the end: there are 5 lines"
 expect 2 decree import "$work/lines" --from-line 0 && says "0 is not allowed; allowed is 1 or more"
 expect 1 decree import /dev/zero && says "line 1: it has more bytes than any key and value can have"
@@ -239,7 +240,7 @@ expect 2 decree list --count --keys-only
 expect 1 decree del --prefix users/ </dev/null && says "add --yes"
 expect 2 decree del --prefix '' --yes && says "the range has no bounds"
 expect 2 decree del --range '' '' --yes && says "the range has no bounds"
-expect 2 decree get --prefix users/ && says "option of decree list"
+expect 2 decree get --prefix users/ && says "write decree list PREFIX"
 expect 2 decree del && says "either KEY, one or several, or --prefix"
 for key in one two; do expect 0 decree put "$key" 1; done
 expect 3 decree del one three two && says "deleted one at" && says "deleted two at" && says "no such key: three"
@@ -321,13 +322,18 @@ expect 0 decree list n/ --reverse --limit 2 && prints $'n/c\tC\nn/b\tonetwo'
 expect 0 decree list n/ --sort value --keys-only && prints $'n/a\nn/c\nn/b'
 expect 0 decree list n/ --min-mod-revision "$token" && prints $'n/c\tC'
 expect 0 decree count n/ --range n/b "" && prints 2
+expect 0 decree count n/ --read stale --json && says '"node":' && says '"token":'
 expect 2 decree del --yes --range n/a && says "needs 2 values"
+expect 2 decree list --range n/c n/a --reverse && says "END comes before FIRST"
+expect 2 decree list --bogus --json && says '^{.*"error":"there is no option --bogus'
+expect 2 decree get n/a --revision 2 && says "decree history KEY"
+expect 0 decree export /dev/stdout --prefix n/a --json && says '"key":"n/a"' && never_says "^#"
 expect 0 decree del --range n/a n/c --yes --previous && prints $'n/a\t-5\nn/b\tonetwo\ndeleted 2 keys'
 seq -f $'many/%05g\tv' 25000 | decree import - >/dev/null
 expect 0 decree count many/ && prints 25000
 expect 0 decree count many/ --limit 21000 && prints 21000
 expect 0 decree list many/ --reverse --keys-only && seq -f many/%05g 25000 -1 1 | cmp - "$work/out"
-expect 4 decree list many/ --sort version && says "too many to sort"
+expect 1 decree list many/ --sort version && says "too many to sort"
 expect 0 decree del --prefix many/ --yes && says "deleted 25000 keys, in 3 parts"
 
 # ---- Transactions, histories ----
@@ -347,7 +353,7 @@ expect 0 decree get t/bob && prints 10
 expect 0 decree txn <<<'put t/frozen "for now"'
 expect 4 decree txn "$work/transfer" --json && says '"succeeded":false' && says '"value":"for now".*"operation":"get"'
 expect 0 decree txn --read stale <<<'count none/' && says "^count none/: 0 keys"
-expect 4 decree txn --keys-max 2 <<<'del --prefix t/' && says "budget"
+expect 1 decree txn --keys-max 2 <<<'del --prefix t/' && says "budget"
 expect 4 decree txn --guard t/frozen@0 <<<'del t/bob' && says "the guard fails"
 expect 2 decree txn <<<$'get a\nput b' && says "standard input:2:6: expected VALUE"
 expect 2 decree txn <<<"put a 'b'" && says "1:7: single quotes"
@@ -358,7 +364,7 @@ expect 0 decree txn <<<'del --prefix t/' && says "del t/: 3 keys"
 expect 0 decree put t/alice 1
 expect 0 decree history t/alice && [ "$(cut -f2- "$work/out")" = $'put\t1\ndel\nput\t5\nput\t15' ] || fail "history"
 expect 0 decree history t/bob --limit 1 --json && says '"deleted":true' && never_says '"value"'
-expect 3 decree history t/nobody
+expect 3 decree history t/nobody --json && says '^{.*"error":"no such key'
 for letter in a b c; do head -c 600000 /dev/zero | tr '\0' $letter | decree put t/alice - >/dev/null; done
 expect 0 decree history t/alice --limit 4 && [ "$(cut -f3 "$work/out" | cut -c1 | tr -d '\n')" = cba1 ] || fail "pages"
 expect 0 decree del t/alice

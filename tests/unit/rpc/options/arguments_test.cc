@@ -72,6 +72,8 @@ TEST_F(ArgumentsTest, AnythingCanBeAKey) {
   EXPECT_EQ(value_, "");
   Parse({"get", "k", "--expect", "-5"});
   EXPECT_EQ(value_, "-5");
+  Parse({"get", "k", "--expect=--json"});
+  EXPECT_EQ(value_, "--json");
   EXPECT_THAT(error_, IsEmpty());
 }
 
@@ -99,6 +101,7 @@ TEST_F(ArgumentsTest, WhatIsUnknownIsNamedWithWhatIsNearest) {
   EXPECT_THAT(ErrorOf({"get", "-x"}), HasSubstr("write -- before it"));
   EXPECT_THAT(ErrorOf({"status", "-x"}), Not(HasSubstr("write --")));
   EXPECT_EQ(ErrorOf({"get", "k", "--nodes"}), "--nodes needs a value");
+  EXPECT_THAT(ErrorOf({"get", "k", "--nodes", "--help"}), HasSubstr("if it is the value, write --nodes=--help"));
   EXPECT_THAT(ErrorOf({"put", "k", "two", "words"}), HasSubstr("\"words\" is one word too many"));
   EXPECT_THAT(ErrorOf({"status", "get"}), HasSubstr("\"get\" is one word too many"));
 }
