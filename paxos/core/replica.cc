@@ -105,6 +105,7 @@ void Replica::OnTick(Time now, Output& out) {
 
 void Replica::OnDurable(Ticket ticket, Time now, Output& out) {
   BeginInput(now, out);
+  last_write_took_ = now - std::min(now, WritingSince());
   outbox_.OnDurable(ticket);
   last_durable_at_ = now;
   copies_.OnDurable(acceptor_.DurablePromise(outbox_), log_group_);

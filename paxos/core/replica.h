@@ -310,6 +310,9 @@ class Replica {
   // For an election timeout nothing could be written to the log, or nothing be applied. What comes would gather in
   // memory, and whoever leads would keep the others waiting.
   bool IsDiskStuck(Time now) const;
+  // Since when the disk has been busy with the oldest group that is not durable; kTimeNever if there is none. The wait
+  // behind the group before does not count.
+  Time WritingSince() const;
   // What is chosen fills the memory, for the state machine cannot keep up. This node takes nothing more until it has
   // applied some of it; the others can do without.
   bool IsFarBehind() const { return applied_ < chosen_index() && !acceptor_.HasMemoryFor(0); }
@@ -359,6 +362,7 @@ class Replica {
   Slot noticed_;  // chosen entries up to here have had their effect on this object
   Slot applied_;
   Time last_durable_at_ = Time::min();
+  Duration last_write_took_ = Duration::zero();
   Time unapplied_since_ = kTimeNever;     // if something that was handed out is not applied
   LogTime log_time_;                      // the highest of all chosen entries
   std::optional<ValueConflict> refused_;  // under the newest ballot, at its lowest slot

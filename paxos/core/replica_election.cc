@@ -164,8 +164,8 @@ void Replica::OnWaiver(const Envelope& envelope, const Waiver& waiver, Time now,
   predecessor_.has_stepped_down = true;
   ForgetLeader("leader_stepped_down", out);
   // It has said itself that it does not lead any more, so there is no timeout to wait for; but an heir
-  // goes first.
-  if (role() == Role::kFollower) election_.TryAgainAfter(options_.heartbeat, now);
+  // goes first. Its Prepare waits for its own promise, and that for a group under way, on a disk much like ours.
+  if (role() == Role::kFollower) election_.TryAgainAfter(options_.heartbeat + 2 * last_write_took_, now);
 }
 
 void Replica::FollowLeader(const Envelope& envelope, Ballot ballot, Slot chosen_index, Time now, Output& out) {
@@ -233,10 +233,10 @@ bool Replica::IsLeaderSilent(Time now) const {
   return now - election_.leader_heard() > options_.HeardFor();
 }
 
+Time Replica::WritingSince() const { return std::max(outbox_.OldestPending().value_or(kTimeNever), last_durable_at_); }
+
 bool Replica::IsDiskStuck(Time now) const {
-  // The wait behind the group before does not count, or a disk would be given half the timeout for a sync.
-  const Time writing_since = std::max(outbox_.OldestPending().value_or(kTimeNever), last_durable_at_);
-  const Time oldest = std::min(writing_since, unapplied_since_);
+  const Time oldest = std::min(WritingSince(), unapplied_since_);
   return oldest != kTimeNever && now - oldest > options_.election_timeout_min;
 }
 
