@@ -111,7 +111,9 @@ class PipelineService::Stream final : public ServerCall::Handler, public std::en
 
   void CutOff() {
     RARE_CASE("a pipeline was cut off for what its client has sent");
-    call_->connection()->CutOff();
+    const std::string caller = call_->connection()->CutOff();
+    LOG_EVERY_T(WARNING, 1) << "the connection from " << caller << " is reset: requests from that host which are "
+                            << "unfinished or wait to be served leave no room for more";
     End(OutcomeUnknown(grpc::StatusCode::RESOURCE_EXHAUSTED, "too many requests of this client wait to be served"));
   }
 
