@@ -92,7 +92,8 @@ int Main(int argc, char** argv) {
 
   ClientOptions options;
   options.endpoints = arguments.endpoints;
-  options.timeout = arguments.timeout;
+  options.timeout =
+      app.count("--timeout") > 0 ? arguments.timeout : arguments.usual_timeout.value_or(arguments.timeout);
   options.prefer = PreferenceNamed(arguments.prefer);
   // Each run is a new client, which would begin with the same node.
   if (options.prefer == Prefer::kSpread) std::ranges::shuffle(options.endpoints, std::random_device());

@@ -9,10 +9,12 @@ constexpr size_t kWritesMax = 256;
 constexpr size_t kWindowMin = 1 << 20;
 // Far below what the client takes.
 constexpr size_t kWindowMax = 16 << 20;
+// However patient this command is, the writes of others wait behind its own.
+constexpr Duration kPromptMax = Seconds(1);
 
 }  // namespace
 
-Flight::Flight(Duration timeout) : late_after_(timeout / 5), window_(kWindowMin) {}
+Flight::Flight(Duration timeout) : late_after_(std::min(timeout / 5, kPromptMax)), window_(kWindowMin) {}
 
 bool Flight::HasRoomFor(const Write& write) const {
   return keys_.size() < kWritesMax && bytes_ < window_ && keys_.count(write.key) == 0;

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,7 @@ namespace decree::rpc::cli {
 struct Arguments {
   std::vector<std::string> endpoints{"127.0.0.1:7001", "127.0.0.1:7002", "127.0.0.1:7003"};
   Duration timeout = Seconds(5);
+  std::optional<Duration> usual_timeout;  // the command's own default, if it has one
   std::string prefer;
   Output output;
 

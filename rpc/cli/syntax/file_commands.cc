@@ -1,6 +1,7 @@
 // The syntax of the commands that read and write files.
 
 #include <cerrno>
+#include <chrono>
 #include <filesystem>
 #include <fstream>
 #include <iostream>
@@ -13,6 +14,9 @@
 
 namespace decree::rpc::cli {
 namespace {
+
+// A line waits behind others, and after a change of leader once more. One that fails ends the import.
+constexpr std::chrono::seconds kImportTimeout{20};
 
 int ImportFile(Client& client, const Arguments& arguments) {
   ImportRequest request{.file = arguments.file, .from_line = arguments.from_line};
@@ -35,7 +39,10 @@ void AddImport(CLI::App& app, Arguments& arguments) {
                   "decree export - --endpoints 10.0.0.1:7001 | decree import -"});
   command->add_option("FILE", arguments.file, "\"-\": standard input")->required();
   command->add_option("--from-line", arguments.from_line, "Skips the lines before this one")->check(AtLeast(1));
+  command->footer(
+      StrCat("Unless --timeout is set, each line may take ", kImportTimeout.count(), " s.\n", command->get_footer()));
   command->callback([&arguments] {
+    arguments.usual_timeout = kImportTimeout;
     arguments.has_session = true;
     arguments.run = [&arguments](Client& client) { return ImportFile(client, arguments); };
   });

@@ -271,6 +271,16 @@ expect 1 decree export "$work/late" --resume --prefix key && says "was compacted
 } | expect 1 decree import - --timeout 1s --json && says '"may_have_happened":true' && says '"session":[1-9]'
 for node in 1 2; do expect 0 cluster resume "$node"; done
 
+# Left to itself, an import waits longer than a single write does.
+{
+  printf 'earlier\t1\n'
+  until decree get earlier >/dev/null 2>&1; do sleep 0.05; done
+  for node in 1 2; do cluster pause "$node"; done >/dev/null
+  printf 'later\t1\n'
+  sleep 6
+  for node in 1 2; do cluster resume "$node"; done >/dev/null
+} | expect 0 decree import - && says "imported 2 keys"
+
 # A signal ends it behind the requests under way. Nothing goes on until then, for two of three nodes stand still.
 for key in users/dora users/emil; do expect 0 decree put "$key" 1; done
 for node in 1 2; do expect 0 cluster pause "$node"; done
