@@ -1,6 +1,9 @@
 # For the scripts beside it that try programs as people use them: what a command must end with and say. They
 # set $work to a directory of their own.
 
+# Otherwise `expect` at the end of a pipe would run in a subshell, and its failure would not end the script.
+shopt -s lastpipe
+
 fail() { echo "FAILED: $*"; exit 1; }
 
 # The first of so many ports on which nobody listens, below those that connections get for themselves.
