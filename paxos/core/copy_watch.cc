@@ -41,7 +41,8 @@ std::vector<NodeId> CopyWatch::ToAsk(const Configuration& configuration, Duratio
   for (const Member& member : configuration.members) others.insert(member.id);
   others.erase(self_.node);
   std::set_difference(others.begin(), others.end(), answered_.begin(), answered_.end(), std::back_inserter(left));
-  has_asked_ = (left.empty() && !others.empty()) || now >= ask_until_;
+  const bool knows_all = !others.empty() && configuration.NextId() >= next_id_elsewhere_;
+  has_asked_ = (knows_all && left.empty()) || now >= ask_until_;
   ask_at_ = std::min(now + interval, ask_until_);
   return left;
 }
@@ -53,6 +54,7 @@ void CopyWatch::OnStranger(NodeId node) {
 }
 
 void CopyWatch::OnDurable(Ballot promised, Group group) {
+  if (!has_asked_) return;
   own_.promised = std::max(own_.promised, promised);
   own_.group = std::max(own_.group, group);
 }
@@ -73,6 +75,7 @@ bool CopyWatch::TakeChange(const Configuration& configuration) {
 std::string CopyWatch::OnReport(const Envelope& envelope, const StateReport& report,
                                 const Configuration& configuration) {
   const NodeId from = envelope.from;
+  next_id_elsewhere_ = std::max(next_id_elsewhere_, report.next_id);
   if (configuration.Find(from) == nullptr) {
     NoteAnswer(envelope);
     return {};

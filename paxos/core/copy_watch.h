@@ -6,7 +6,8 @@
 // second, how far its directory has come, and what it remembers of the others' directories; all of it is kept durably.
 // A process that starts asks the others first, and neither promises nor votes before each of them has answered or had
 // its time. What it remembers of the members may be as old as the rest. So it also asks whoever speaks to it as if it
-// were a member, and one that knows of nobody waits all the same.
+// were a member; if an answer shows that members were added, it waits to learn of them and asks them too; and one that
+// knows of nobody waits all the same.
 //
 //   this node is told that its directory was further once   ──►  `OwnProblem`: it must end
 //   another's directory was further once                     ──►  `IsRefused`: nothing that it says counts
@@ -47,7 +48,8 @@ class CopyWatch {
 
   // ---- Always ----
 
-  // This node's own directory has come so far, durably.
+  // This node's own directory has come so far, durably. What it fetches while it asks does not count: an old copy would
+  // overtake what the others remember of it.
   void OnDurable(Ballot promised, Group group);
   // What another node knows of this one's directory, whether or not either knows the other as a member: while this node
   // was away all may have been replaced. `OwnProblem` has the result.
@@ -88,7 +90,8 @@ class CopyWatch {
   bool has_asked_;
   std::set<NodeId> strangers_;
   std::set<NodeId> answered_;
-  Time ask_at_;  // again
+  NodeId next_id_elsewhere_;  // the highest that was reported
+  Time ask_at_;               // again
   Time ask_until_ = kTimeNever;
 };
 

@@ -419,6 +419,7 @@ StateReport Replica::MakeStateReport() const {
   report.ages = copies_.Ages();
   report.alarms = alarms_.alarms();
   report.speaks = options_.speaks.number;
+  report.next_id = configuration_.NextId();
   return report;
 }
 

@@ -220,6 +220,7 @@ struct Encoder {
       item.set_slot(alarm.slot.value());
     }
     out.set_asks(m.asks);
+    out.set_next_id(m.next_id.value());
     out.set_speaks(m.speaks);
   }
   void operator()(const paxos::SnapshotRequest& m) const {
@@ -541,7 +542,8 @@ paxos::StateReport Take(v1::StateReport& wire, Decoder& decoder) {
                             .ages = {},
                             .alarms = {},
                             .asks = wire.asks(),
-                            .speaks = std::max(wire.speaks(), 1U)};
+                            .speaks = std::max(wire.speaks(), 1U),
+                            .next_id = paxos::NodeId(wire.next_id())};
   if (wire.states_size() > kStatesMax) {
     decoder.Fail("states", "there are too many");
     return report;

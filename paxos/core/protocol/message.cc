@@ -103,7 +103,9 @@ struct Printer {
   }
   void operator()(const StateReport& m) const {
     for (const StateDigest& state : m.states) out << ' ' << state.slot << '=' << std::hex << state.digest << std::dec;
-    out << " held=" << m.held << " trim_point=" << m.trim_point << (m.asks ? " asks" : "");
+    out << " held=" << m.held << " trim_point=" << m.trim_point << " next_id=" << m.next_id;
+    for (const auto& [node, age] : m.ages) out << " n" << node << '=' << age.starts << '/' << age.group;
+    if (m.asks) out << " asks";
   }
   void operator()(const SnapshotRequest& m) const { out << " request=" << m.number << " slot=" << m.slot; }
   void operator()(const SnapshotAnswer& m) const {

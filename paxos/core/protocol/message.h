@@ -249,6 +249,7 @@ struct StateReport {
   Alarms alarms = {};               // all that the sender knows
   bool asks = false;                // the sender has started, and waits for the same from the receiver
   uint32_t speaks = 1;              // the feature level that the sender's program knows
+  NodeId next_id = {};              // of the sender's configuration; none from a version that does not say it
 };
 
 using Message = std::variant<Introduction, Poll, PollAnswer, Prepare, Promise, Accept, Accepted, Nack, Heartbeat,

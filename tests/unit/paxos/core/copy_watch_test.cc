@@ -84,6 +84,28 @@ TEST_F(CopyWatchTest, ANodeThatKnowsOfNobodyWaitsForOthersToSpeak) {
   EXPECT_TRUE(watch_.has_asked());
 }
 
+// Only they may know how far this directory had come.
+TEST_F(CopyWatchTest, MembersThatWereAddedMeanwhileAreWaitedForAndAsked) {
+  Envelope answer = From(2, 1, StateReport{.states = {}, .next_id = NodeId(5)});
+  answer.to_life = Self(1).life;
+  watch_.OnReport(answer, std::get<StateReport>(answer.message), Voters(3));
+  Tell(watch_, 3, {}, Self(1).life);
+  EXPECT_THAT(watch_.ToAsk(Voters(3), kInterval, kStart), IsEmpty());
+  EXPECT_FALSE(watch_.has_asked());
+  EXPECT_THAT(watch_.ToAsk(Voters(4), kInterval, kStart + kInterval), ElementsAre(NodeId(4)));
+  EXPECT_FALSE(watch_.has_asked());
+  Tell(watch_, 4, {}, Self(1).life);
+  watch_.ToAsk(Voters(4), kInterval, kStart + kInterval);
+  EXPECT_TRUE(watch_.has_asked());
+}
+
+TEST_F(CopyWatchTest, WhatIsFetchedBeforeTheLastAnswerHidesNoOldCopy) {
+  watch_.OnDurable(B(7, 1), Group(960));
+  EXPECT_EQ(watch_.Ages().at(NodeId(1)).group, Group(900));
+  Tell(watch_, 2, {{NodeId(1), Age(4, 77, 7, 950)}});
+  EXPECT_NE(watch_.OwnProblem(), "");
+}
+
 // Makes all durable that was to be; why the process must end then.
 std::string WriteAll(Replica& replica, const Output& out) {
   Output ignored;
@@ -169,6 +191,8 @@ TEST_F(CopyWatchTest, AnOlderWordTakesNothingBack) {
 TEST_F(CopyWatchTest, WhatTheOthersMayRememberOfThisDirectoryIsNoProblem) {
   Tell(watch_, 2, {{NodeId(1), Age(4, 77, 7, 900)}});
   EXPECT_EQ(watch_.OwnProblem(), "");
+  watch_.ToAsk(Voters(3), kInterval, kStart);
+  watch_.ToAsk(Voters(3), kInterval, kStart + Seconds(1));
   watch_.OnDurable(B(8, 2), Group(905));
   Tell(watch_, 2, {{NodeId(1), {.starts = 5, .life = Self(1).life, .promised = B(8, 2), .group = Group(905)}}});
   EXPECT_EQ(watch_.OwnProblem(), "");
