@@ -253,7 +253,8 @@ number_of() {  # NODE FIELD
 leader() {
   local n
   for n in "${ids[@]}"; do
-    [ "$(number_of "$n" leader)" != "$n" ] || { echo "$n"; return; }
+    # By its role, not its id: one that has joined by hand in the place of another has a new one.
+    ! status_of "$n" | grep -q '"role":"leader"' || { echo "$n"; return; }
   done
   fail "no node leads; see: cluster.sh status"
 }

@@ -176,7 +176,8 @@ int Export(Client& client, const Output& output, const ExportRequest& request) {
   if (output.json) {
     PrintJson(out, {{"exported", exporter.keys()}, {"revision", exporter.revision()}});
   } else {
-    out << "exported " << CountText(exporter.keys()) << " of revision " << exporter.revision() << '\n';
+    // In one piece: the other end of a pipe may be printing to the same terminal.
+    out << StrCat("exported ", CountText(exporter.keys()), " of revision ", exporter.revision(), "\n");
   }
   return kDone;
 }

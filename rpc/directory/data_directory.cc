@@ -57,7 +57,7 @@ Status CheckNotFormatted(const std::string& data, paxos::FileSystem& files) {
       data, ": it is formatted already, for node ", identity->node.value(), " of cluster \"", identity->cluster,
       "\". Start it with `decreed serve`, or give another directory. A node that is formatted anew forgets what "
       "it has promised: move this one away only if its cluster has never begun or is given up, or has removed "
-      "this node");
+      "this node, or if a new node is to take its place (`decreed join --replace`)");
 }
 
 Status CheckOptions(const ServerOptions& server, const paxos::LogIdentity& found) {

@@ -29,6 +29,13 @@ const v1::Member* FindMember(const v1::NodeStatusResponse& status, uint32_t node
   return found == status.members().end() ? nullptr : &*found;
 }
 
+// Null if nothing is known to be wrong with the node's log.
+const char* FaultBeyondState(paxos::NodeId self, const paxos::NotesRecord& notes) {
+  if (notes.is_old_copy) return "the directory was found to be an old copy";
+  const bool contradicts = notes.alarms.contains({.node = self, .kind = paxos::AlarmKind::kTwoValues});
+  return contradicts ? "the log of this node contradicts that of others" : nullptr;
+}
+
 }  // namespace
 
 std::string WhyNoSource(const v1::NodeStatusResponse& status, const paxos::LogIdentity& self, paxos::Slot slot) {
@@ -64,10 +71,10 @@ StatusOr<std::string> RebuildStore(const ServerOptions& server, paxos::FileSyste
   ASSIGN_OR_RETURN(const std::unique_ptr<paxos::SegmentLog> log, OpenDataDirectory(server, files, nullptr));
   const paxos::NodeId self = log->identity().node;
   const paxos::RecoveredLog& found = log->recovered();
-  if (found.notes.alarms.contains({.node = self, .kind = paxos::AlarmKind::kTwoValues})) {
-    return absl::FailedPreconditionError(StrCat(
-        server.data, ": the log of this node contradicts that of others, so another state would not put it right. ",
-        "Nothing was changed. Replace the node (`decreed join --replace n", self.value(), "`)"));
+  if (const char* const fault = FaultBeyondState(self, found.notes)) {
+    return absl::FailedPreconditionError(
+        StrCat(server.data, ": ", fault, ", so another state would not put it right. Nothing was changed. ",
+               "Move the directory away, and replace the node (`decreed join --replace n", self.value(), "`)"));
   }
   // Only the store tells so if the log was not cut off there yet.
   const paxos::Slot installed = kv::StoreHome::FindInstalled(files, StorePath(server.data));

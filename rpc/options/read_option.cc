@@ -25,7 +25,7 @@ StatusOr<ReadOptions> ParseRead(const std::string& text, TokenFrom token_from) {
   const std::string argument = text.substr(text.find('=') + 1);
   if (text.starts_with("at-least=") && token_from == TokenFrom::kOption) {
     if (ReadToken::Decode(argument).has_value()) return ReadOptions::AtLeast(argument);
-    return absl::InvalidArgumentError(StrCat("\"", argument, "\" is no token; a write prints one with --json"));
+    return absl::InvalidArgumentError(StrCat("\"", argument, "\" is no token; the JSON output of a write has one"));
   }
   if (text.starts_with("bounded=")) {
     ASSIGN_OR_RETURN(const Duration bound, ParseDuration(argument));

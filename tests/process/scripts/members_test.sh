@@ -60,7 +60,7 @@ for ((i = 0; i < 20; i++)); do
 done
 [ -f "$work/n6/log/identity" ] || expect 0 join 6
 expect 0 decree member list && says "^n6 *no " && never_says "^n7 "
-expect 1 join 6 && says "formatted already, for node 6"
+expect 1 join 6 && says "formatted already, for node 6" && says "is to take its place"
 # Two machines at once.
 join 7 >"$work/seven" 2>&1 & one=$!
 join 8 >"$work/eight" 2>&1 & two=$!
@@ -88,4 +88,14 @@ expect 0 decree member list && says "^n10 *yes *$(peer 3) " && never_says "^n3 "
 expect 0 decree get colour --endpoints "$(client 3)" && says blue
 kill -TERM "$node"
 wait "$node"
+# cluster.sh goes on with it under its old number.
+mv "$work/n3" "$work/cluster/n3"
+expect 0 cluster start 3
+# A node that has just started may not lead yet.
+for ((i = 0; i < 100; i++)); do
+  decree leader transfer n10 >"$work/out" 2>&1 && break
+  sleep 0.1
+done
+expect 0 decree status --endpoints "$(client 3)" && says "n10 leads"
+expect 0 cluster roll
 echo "all as expected"

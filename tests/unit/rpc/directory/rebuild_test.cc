@@ -164,6 +164,15 @@ TEST_F(RebuildTest, OnlyAMemberWithASoundStateIsASource) {
   EXPECT_EQ(why(spoil), "the state of n2 is wrong");
 }
 
+// Where most members are old copies, its state is what a backup is made of.
+TEST_F(RebuildTest, AnOldCopyKeepsItsState) {
+  paxos::NotesRecord notes = kOthers;
+  notes.is_old_copy = true;
+  Write(notes);
+  EXPECT_THAT(std::string(Rebuild().status().message()), AllOf(HasSubstr("old copy"), HasSubstr("--replace n1")));
+  EXPECT_TRUE(files_.Exists("data/store/table"));
+}
+
 TEST_F(RebuildTest, ALogThatContradictsOthersIsNotPutRightSo) {
   paxos::NotesRecord notes = kOthers;
   notes.alarms[{.node = paxos::NodeId(1), .kind = paxos::AlarmKind::kTwoValues}] = {.changes = 2, .slot = Slot(7)};
