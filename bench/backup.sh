@@ -11,6 +11,7 @@ bin=${DECREE_BIN:-$top/build/bin}
 keys=1000000 value_size=256B
 source "$top/bench/options.sh"
 read_options "keys=number value-size=size" "$@"
+need_built decree-bench
 
 data=$(mktemp -d)
 port=$((20000 + RANDOM % 20000))

@@ -12,6 +12,7 @@ bin=${DECREE_BIN:-$top/build/bin}
 rounds=5
 source "$top/bench/options.sh"
 read_options "rounds=number" "$@"
+need_built decree-bench
 
 data=$(mktemp -d)
 cluster() { "$top/deploy/cluster.sh" --data "$data/cluster" "$@"; }

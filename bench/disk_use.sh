@@ -14,6 +14,7 @@ bin=${DECREE_BIN:-$top/build/bin}
 minutes=4 keys=100000 value_size=1KiB
 source "$top/bench/options.sh"
 read_options "minutes=number keys=number value-size=size" "$@"
+need_built decree-bench
 
 data=$(mktemp -d)
 cluster() { "$top/deploy/cluster.sh" --data "$data" "$@"; }

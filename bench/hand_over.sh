@@ -5,8 +5,11 @@
 set -euo pipefail
 
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+bin=${DECREE_BIN:-$top/build/bin}
+source "$top/bench/options.sh"
 rounds=${1:-20}
 [[ $rounds =~ ^[1-9][0-9]{0,3}$ ]] || { echo "hand_over.sh: $rounds is no number of rounds" >&2; exit 2; }
+need_built decree-bench
 data=$(mktemp -d)
 bench=
 cluster() { "$top/deploy/cluster.sh" --data "$data/cluster" "$@"; }
@@ -46,7 +49,7 @@ measure() {  # NAME
 }
 
 measure idle
-"$top/build/bin/decree-bench" --endpoints 127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403 \
+"$bin/decree-bench" --endpoints 127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403 \
   --mix put=50,get=50 --rate 2000 --duration 86400 >/dev/null 2>&1 &
 bench=$!
 measure 'under load'

@@ -13,6 +13,7 @@ bin=${DECREE_BIN:-$top/build/bin}
 rounds=3 duration=10 keys=100000 counted=1000000
 source "$top/bench/options.sh"
 read_options "rounds=number duration=number keys=number counted=number" "$@"
+need_built decree-bench
 
 work=$(mktemp -d)
 decree_cluster() { "$top/deploy/cluster.sh" --data "$work/decree" --base-port 17001 "$@"; }

@@ -1,7 +1,10 @@
-# The command line of the scripts beside it.
+# The command line of the scripts beside it, and what they check before they begin.
 
 fail() { echo "${0##*/}: $*" >&2; exit 1; }
 wrong_usage() { echo "${0##*/}: $*; see ${0##*/} --help" >&2; exit 2; }
+need_built() {  # PROGRAM in $bin
+  [ -e "$bin/$1" ] || fail "$bin/$1 is missing; build it: cmake --build build -j2 --target $1"
+}
 
 # read_options "NAME=KIND..." ARGUMENTS...: `--some-name VALUE` sets $some_name; --help prints the head of the script.
 read_options() {

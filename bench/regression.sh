@@ -17,6 +17,7 @@ source "$top/bench/loads.sh"
 read_options "old=directory rounds=number duration=number keys=number" "$@"
 [ -n "$old" ] || wrong_usage "--old is missing"
 [ -x "$old/decreed" ] && [ -x "$old/decree" ] || wrong_usage "--old: $old does not have decreed and decree"
+need_built decree-bench
 [ "$rounds" -ge 2 ] || wrong_usage "--rounds needs 2 or more"
 
 work=$(mktemp -d)

@@ -15,6 +15,7 @@ bin=${DECREE_BIN:-$top/build/bin}
 keys=2000000 value_size=1KiB other_disk=
 source "$top/bench/options.sh"
 read_options "keys=number value-size=size other-disk=directory" "$@"
+need_built decree-bench
 
 data=$(mktemp -d)
 cat >"$data/cluster.toml" <<END

@@ -95,4 +95,7 @@ expect 2 bench --endpoints nowhere && says '"nowhere" has no port'
 expect 1 bench --endpoints "127.0.0.1:$((port + 60))" && says "no connection to 127.0.0.1:$((port + 60))"
 expect 2 "$top/bench/regression.sh" && says "old is missing"
 expect 2 "$top/bench/regression.sh" --old "$work" && says "does not have decreed"
+for script in backup compaction disk_use hand_over keys snapshot; do
+  DECREE_BIN=$work expect 1 "$top/bench/$script.sh" && says "decree-bench is missing; build it"
+done
 echo "all as expected"
