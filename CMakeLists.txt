@@ -10,22 +10,17 @@ option(DECREE_FUZZ "Build the fuzz targets with libFuzzer, which takes clang; te
 set(DECREE_SANITIZE "" CACHE STRING "Sanitizers to build with: address,undefined or thread")
 
 if(PROJECT_IS_TOP_LEVEL)
-  # The whole takes half the time this way. After an edit, files by themselves are quicker: -DCMAKE_UNITY_BUILD=OFF.
+  # Most of the compile time goes into templates, and a unity build instantiates each once per batch.
   option(CMAKE_UNITY_BUILD "Compile several sources of a target as one" ON)
-  set(CMAKE_UNITY_BUILD_BATCH_SIZE 12 CACHE STRING "How many sources at most to compile as one")
+  set(CMAKE_UNITY_BUILD_BATCH_SIZE 20 CACHE STRING "How many sources at most to compile as one")
   if(NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
     set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "Build type" FORCE)
   endif()
-  # Assertions are glog's CHECK, which never depends on NDEBUG; -O2 with debug info is the release build.
-  set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g -DNDEBUG")
+  # Assertions are glog's CHECK, which never depends on NDEBUG. Line tables suffice for stack traces and profiles.
+  set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1 -DNDEBUG")
   set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
   set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
-  # What is built does not depend on where the tree stands, so a second clone finds all of it in ccache.
-  add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.)
-  find_program(DECREE_CCACHE ccache)
-  if(DECREE_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-    set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${DECREE_CCACHE})
-  endif()
+  include(deploy/cmake/build_speed.cmake)
 else()
   set(CMAKE_UNITY_BUILD ON)
   set(CMAKE_UNITY_BUILD_BATCH_SIZE 12)
@@ -78,6 +73,9 @@ target_compile_definitions(decree_warnings INTERFACE
 
 # For what goes into the client library, which an application may link into a shared one of its own.
 set(decree_relocatable -fPIC -fno-semantic-interposition)
+# For code outside the request path of the server and the client library. It is not -O0 because the linker keeps one
+# copy of each inline function, and may take the one that hot code calls from here.
+set(decree_cold_code $<$<AND:$<CONFIG:RelWithDebInfo>,$<NOT:$<BOOL:${DECREE_SANITIZE}>>>:-O1>)
 
 add_subdirectory(proto)
 add_subdirectory(rpc/client)
@@ -108,4 +106,7 @@ add_subdirectory(deploy)
 if(DECREE_TESTS)
   enable_testing()
   add_subdirectory(tests)
+endif()
+if(PROJECT_IS_TOP_LEVEL)
+  include(deploy/cmake/precompiled_headers.cmake)
 endif()

@@ -1,21 +1,28 @@
 #!/usr/bin/env bash
-# Installs what is needed to build Decree on Debian 12. Does nothing, and needs no rights, where all is there.
-#   --tests   and what only the tests need
-#   --fuzz    and what fuzzing needs beside
+# Installs the Debian 12 packages that the build needs. Needs root or sudo only if a package is missing.
+#   --tests   also those for the tests
+#   --fuzz    also those for the tests and the fuzzers
+#   --lint    also those for the linters
+#   --bench   also those for the benchmark scripts
 set -euo pipefail
 
 packages=(
-  build-essential cmake ccache pkg-config
+  build-essential cmake ninja-build mold ccache pkg-config
   libgrpc++-dev protobuf-compiler-grpc libprotobuf-dev protobuf-compiler libabsl-dev
   libleveldb-dev libsnappy-dev libgoogle-glog-dev libxxhash-dev libcli11-dev nlohmann-json3-dev
   libtomlplusplus-dev
   libgoogle-perftools-dev
   libgtest-dev libgmock-dev libbenchmark-dev
 )
-for_tests=(systemd clang-format groff-base python3-grpcio python3-protobuf)  # of systemd, its systemd-analyze
+for_tests=(systemd clang-format groff-base python3-grpcio python3-protobuf procps xz-utils)  # systemd for systemd-analyze
 case ${1:-} in
   --tests) packages+=("${for_tests[@]}") ;;
   --fuzz) packages+=("${for_tests[@]}" clang libclang-rt-14-dev) ;;
+  --lint) packages+=(clang clang-tidy shellcheck mypy python3-venv) ;;
+  --bench) packages+=(python3 strace) ;;
+  "") ;;
+  -h | --help) sed -n '1d; /^#/!q; s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; exit ;;
+  *) echo "packages.sh: unknown option $1; see packages.sh --help" >&2; exit 2 ;;
 esac
 
 missing=()

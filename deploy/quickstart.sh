@@ -1,30 +1,22 @@
 #!/usr/bin/env bash
-# From a bare Debian 12, as root or with sudo, to a running cluster of three nodes with real data in it.
-# Every step is checked; run it again, and it does the same on the cluster that is there.
-# Options go to cluster.sh: --data DIR, --base-port P.
+# Builds Decree on Debian 12, starts three local nodes, imports some data and demonstrates a failover.
+# Needs root or sudo if packages are missing. A second run reuses the existing cluster.
+#
+#   quickstart.sh [--data DIR] [--base-port P]     both options as in cluster.sh --help
 set -euo pipefail
 
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+export DECREE_BIN=${BUILD_DIR:-$top/build}/bin
+case ${1:-} in -h | --help) sed -n '1d; /^#/!q; s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; exit ;; esac
 options=("$@")
 cluster() { "$top/deploy/cluster.sh" "${options[@]}" "$@"; }
 step() { printf '\n\033[1m%s\033[0m\n' "$*"; }
 fail() { echo "quickstart.sh: $*" >&2; exit 1; }
 
-# Of the output of a build, one line for every tenth that is done.
-every_tenth() {
-  local line tenth=-1
-  while IFS= read -r line; do
-    [[ $line =~ ^\[\ *([0-9]+)%\] ]] && [ $((BASH_REMATCH[1] / 10)) -ne "$tenth" ] || continue
-    tenth=$((BASH_REMATCH[1] / 10))
-    echo "$line"
-  done
-}
-
 step "1. Install what is missing, and build"
 "$top/deploy/packages.sh"
-cmake -S "$top" -B "$top/build" >/dev/null
-cmake --build "$top/build" -j2 --target decreed decree | every_tenth
-export PATH=$top/build/bin:$PATH
+"$top/deploy/build.sh" decreed decree
+export PATH=$DECREE_BIN:$PATH
 
 step "2. Start three nodes"
 up=$(cluster up --nodes 3)
@@ -50,12 +42,12 @@ compare() {
 step "4. Read every key back from every node"
 for endpoint in "${endpoints[@]}"; do compare "$endpoint"; done
 
-step "5. Compare and swap: one that succeeds, and one that is refused"
+step "5. Compare and swap: one that succeeds, and one that is rejected"
 decree put quickstart/colour blue
 decree cas quickstart/colour green --expect blue
 code=0
 decree cas quickstart/colour red --expect blue || code=$?
-[ "$code" -eq 4 ] || fail "the second swap should have been refused with 4, and ended with $code"
+[ "$code" -eq 4 ] || fail "the second swap should have exited with 4, but exited with $code"
 
 step "6. Kill the leader, and write through the survivors"
 leader=$(decree status --json | grep -o '"leader":[0-9]*' | head -n 1 | cut -d: -f2)
@@ -89,7 +81,7 @@ decree status
 
 step "The cluster is running. What to try next:"
 cat <<TEXT
-  export PATH=$top/build/bin:\$PATH DECREE_ENDPOINTS=$DECREE_ENDPOINTS
+  export PATH=$DECREE_BIN:\$PATH DECREE_ENDPOINTS=$DECREE_ENDPOINTS
   decree put greeting hello          decree get greeting
   decree cas greeting hi --expect hello
   decree status                      $top/deploy/cluster.sh --help

@@ -16,6 +16,7 @@ function(generate)
   endforeach()
   list(TRANSFORM ARGN REPLACE ".+" ${proto_out}/\\0.pb.cc OUTPUT_VARIABLE messages)
   list(TRANSFORM ARGN REPLACE ".+" ${proto_out}/\\0.grpc.pb.cc OUTPUT_VARIABLE services)
+  set_property(DIRECTORY APPEND PROPERTY generated_sources ${messages})
   return(PROPAGATE messages services)
 endfunction()
 
@@ -23,7 +24,10 @@ endfunction()
 if(DECREE_SANITIZE)
   add_compile_options(-O0 -fno-sanitize=all)
 endif()
-add_compile_options($<$<CONFIG:RelWithDebInfo>:-g1>)
+set_source_files_properties(
+  ${proto_out}/decree/v1/admin.pb.cc ${proto_out}/decree/v1/backup.pb.cc ${proto_out}/grpc/health/v1/health.pb.cc
+  ${proto_out}/grpc/reflection/v1alpha/reflection.pb.cc
+  PROPERTIES COMPILE_OPTIONS "${decree_cold_code}")
 
 # ---- What clients need: objects, which go into the client library as well as into the two libraries below ----
 
@@ -35,7 +39,8 @@ target_compile_options(decree_api PRIVATE ${decree_relocatable})
 target_link_libraries(decree_api PUBLIC protobuf::libprotobuf)
 
 add_library(decree_api_services OBJECT ${services})
-target_compile_options(decree_api_services PRIVATE ${decree_relocatable})
+# Most of this code is the synchronous and callback APIs, which nothing here uses per request.
+target_compile_options(decree_api_services PRIVATE ${decree_relocatable} ${decree_cold_code})
 target_link_libraries(decree_api_services PUBLIC decree_api gRPC::grpc++)
 add_dependencies(decree_api_services decree_api)
 
@@ -50,14 +55,24 @@ endif()
 
 # ---- All of it ----
 
-generate(decree/v1/backup decree/v1/echo decree/v1/log decree/v1/peer etcd/rpc grpc/health/v1/health
-         grpc/reflection/v1alpha/reflection)
+generate(decree/v1/backup decree/v1/log decree/v1/peer grpc/health/v1/health grpc/reflection/v1alpha/reflection)
 add_library(decree_proto STATIC ${messages})
 add_library(decree::proto ALIAS decree_proto)
 set_target_properties(decree_proto PROPERTIES UNITY_BUILD OFF)
 target_link_libraries(decree_proto PUBLIC decree_api)
 
-# The services need gRPC's headers, which are slow to compile; only rpc/ links this one.
+# The stubs of the other services, for tests. The server uses gRPC's generic API instead.
 add_library(decree_proto_services STATIC ${services})
 add_library(decree::proto_services ALIAS decree_proto_services)
+target_compile_options(decree_proto_services PRIVATE ${decree_cold_code})
 target_link_libraries(decree_proto_services PUBLIC decree_proto decree_api_services)
+
+# What the load generator needs to call etcd and the echo server.
+generate(decree/v1/echo etcd/rpc)
+add_library(decree_proto_bench STATIC ${messages} ${services})
+set_source_files_properties(${messages} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+target_link_libraries(decree_proto_bench PUBLIC decree_api gRPC::grpc++)
+
+# Runs protoc and compiles nothing, for clang-tidy.
+get_directory_property(generated_sources generated_sources)
+add_custom_target(decree_generated_sources DEPENDS ${generated_sources})

@@ -12,10 +12,6 @@ add_library(decree_host_port STATIC $<TARGET_OBJECTS:decree_host_port_object>)
 add_library(decree::host_port ALIAS decree_host_port)
 target_link_libraries(decree_host_port PUBLIC decree::paxos_base)
 
-add_library(decree_leader_hint STATIC leader_hint.cc)
-add_library(decree::leader_hint ALIAS decree_leader_hint)
-target_link_libraries(decree_leader_hint PUBLIC decree::rpc_base decree::paxos_core)
-
 add_subdirectory(backup)
 add_subdirectory(loop)
 add_subdirectory(options)
@@ -29,20 +25,15 @@ add_subdirectory(admin)
 add_subdirectory(process)
 add_subdirectory(directory)
 
-add_library(decree_rpc STATIC server.cc)
+add_library(decree_rpc STATIC decreed.cc server.cc)
 add_library(decree::rpc ALIAS decree_rpc)
 target_link_libraries(decree_rpc
-  PUBLIC decree::rpc_directory decree::rpc_peer decree::rpc_kv decree::rpc_admin decree::rpc_port)
-
-add_library(decree_decreed STATIC decreed.cc)
-add_library(decree::decreed ALIAS decree_decreed)
-target_link_libraries(decree_decreed
-  PUBLIC decree::paxos_core
-  PRIVATE decree_rpc decree::rpc_process)
+  PUBLIC decree::rpc_directory decree::rpc_peer decree::rpc_kv decree::rpc_admin decree::rpc_port
+  PRIVATE decree::rpc_process)
 
 add_executable(decreed decreed_main.cc)
 # The last two replace functions of the system, and count only where a program names them itself.
-target_link_libraries(decreed PRIVATE decree::decreed decree::steady_waits decree_allocator)
+target_link_libraries(decreed PRIVATE decree::rpc decree::steady_waits decree_allocator)
 
 # ---- The command line; the client library is added at the top, because it can be built alone ----
 

@@ -18,7 +18,7 @@ constexpr size_t kSectorBytes = 512;
 constexpr size_t kWholeFile = std::numeric_limits<size_t>::max();
 
 // The format is in LevelDB's doc/log_format.md: a record is split into fragments at the ends of blocks.
-constexpr size_t kBlockBytes = 32 << 10;
+constexpr size_t kManifestBlockBytes = 32 << 10;
 constexpr size_t kHeaderBytes = 7;  // checksum, length, type
 enum FragmentType : uint8_t { kFull = 1, kFirst, kMiddle, kLast };
 
@@ -45,7 +45,7 @@ std::string_view RestOf(size_t unit, std::string_view file, size_t offset) {
 }
 
 std::optional<Fragment> SoundFragmentAt(std::string_view file, size_t offset) {
-  ByteReader reader(RestOf(kBlockBytes, file, offset));
+  ByteReader reader(RestOf(kManifestBlockBytes, file, offset));
   const uint32_t checksum = reader.U32();
   size_t length = reader.U8();
   length += size_t{reader.U8()} << 8;
@@ -64,8 +64,8 @@ struct SoundPrefix {
 SoundPrefix FindSoundPrefix(std::string_view file) {
   SoundPrefix sound;
   while (const std::optional<Fragment> fragment = SoundFragmentAt(file, sound.fragments_end)) {
-    const size_t rest = RestOf(kBlockBytes, file, fragment->end).size();
-    const bool is_padding = rest < kHeaderBytes && (fragment->end + rest) % kBlockBytes == 0;
+    const size_t rest = RestOf(kManifestBlockBytes, file, fragment->end).size();
+    const bool is_padding = rest < kHeaderBytes && (fragment->end + rest) % kManifestBlockBytes == 0;
     sound.fragments_end = fragment->end + (is_padding ? rest : 0);
     if (fragment->type == kFull || fragment->type == kLast) sound.records_end = fragment->end;
   }

@@ -13,4 +13,5 @@ add_library(decree_rpc_admin STATIC
 add_library(decree::rpc_admin ALIAS decree_rpc_admin)
 target_link_libraries(decree_rpc_admin
   PUBLIC decree::rpc_loop decree::rpc_peer decree::paxos_node decree_kv decree_proto
-  PRIVATE decree::host_port decree::leader_hint)
+  PRIVATE decree::host_port)
+target_compile_options(decree_rpc_admin PRIVATE ${decree_cold_code})

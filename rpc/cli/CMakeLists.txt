@@ -27,7 +27,10 @@ add_library(decree_cli STATIC
   writes.cc
 )
 target_link_libraries(decree_cli PUBLIC decree::client decree::backup_files PRIVATE decree::kv_limits nlohmann_json::nlohmann_json)
+target_compile_options(decree_cli PRIVATE ${decree_cold_code})
+set_target_properties(decree_cli PROPERTIES UNITY_BUILD_BATCH_SIZE 30)
 
 add_executable(decree decree_main.cc syntax/arguments.cc syntax/cluster_commands.cc syntax/file_commands.cc
   syntax/key_commands.cc)
-target_link_libraries(decree PRIVATE decree_cli decree::read_option decree::steady_waits)
+target_link_libraries(decree PRIVATE decree_cli decree::options decree::steady_waits)
+target_compile_options(decree PRIVATE ${decree_cold_code})

@@ -15,3 +15,4 @@ add_library(decree::rpc_directory ALIAS decree_rpc_directory)
 target_link_libraries(decree_rpc_directory
   PUBLIC decree::rpc_loop decree::server_options decree::paxos_node decree_kv
   PRIVATE decree::backup_files decree::client)
+target_compile_options(decree_rpc_directory PRIVATE ${decree_cold_code})

@@ -22,5 +22,4 @@ add_library(decree_rpc_kv STATIC
 )
 add_library(decree::rpc_kv ALIAS decree_rpc_kv)
 target_link_libraries(decree_rpc_kv
-  PUBLIC decree::freshness decree::rpc_peer decree_kv decree_proto absl::flat_hash_map
-  PRIVATE decree::leader_hint)
+  PUBLIC decree::freshness decree::rpc_peer decree_kv decree_proto absl::flat_hash_map)

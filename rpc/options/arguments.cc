@@ -11,6 +11,8 @@
 #include <string_view>
 #include <utility>
 
+#include <CLI/CLI.hpp>
+
 #include "rpc/options/checks.h"
 #include "rpc/options/help_format.h"
 
@@ -216,7 +218,7 @@ void TakeWhole(CLI::App& app) {
 }
 
 void Prepare(CLI::App& app, const std::shared_ptr<HelpFormat>& format) {
-  app.formatter(format);
+  if (std::dynamic_pointer_cast<HelpFormat>(app.get_formatter()) == nullptr) app.formatter(format);
   CheckNumbers(app);
   TakeLast(app);
   TakeWhole(app);

@@ -13,9 +13,11 @@
 #include <string>
 #include <vector>
 
-#include <CLI/CLI.hpp>
-
 #include "paxos/base/status.h"
+
+namespace CLI {
+class App;
+}
 
 namespace decree::rpc {
 

@@ -21,7 +21,7 @@
 #include <grpcpp/client_context.h>
 #include <grpcpp/generic/generic_stub.h>
 
-#include "decree/v1/peer.grpc.pb.h"
+#include "decree/v1/peer.pb.h"
 #include "paxos/core/protocol/membership.h"
 #include "paxos/core/replica.h"
 #include "rpc/loop/event_loop.h"

@@ -10,6 +10,7 @@ add_library(decree::rpc_process ALIAS decree_rpc_process)
 target_link_libraries(decree_rpc_process
   PUBLIC decree::paxos_base decree::server_options
   PRIVATE absl::stacktrace absl::symbolize)
+target_compile_options(decree_rpc_process PRIVATE ${decree_cold_code})
 
 # An object, because a library's member is only linked if something asks for it.
 add_library(decree_steady_waits OBJECT steady_waits.cc)

@@ -1,4 +1,4 @@
-#include "bench/comparison.h"
+#include "bench/load/comparison.h"
 
 #include <unistd.h>
 
@@ -9,7 +9,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "bench/report.h"
+#include "bench/load/report.h"
 
 namespace decree::bench {
 namespace {
@@ -73,9 +73,9 @@ TEST_F(ComparisonTest, PairsTheRoundsThatBothHave) {
   EXPECT_EQ(comparison.MedianOf("decree", "put-64", &Measured::cpu_us), 2000);
   const std::string text = comparison.ToMarkdown("3.4.23");
   EXPECT_THAT(text, HasSubstr("etcd 3.4.23"));
-  EXPECT_THAT(text, HasSubstr("| put, 64 in flight | 300 | 75 | 3.00, 5.00 | **4.00** |"));
-  EXPECT_THAT(text, HasSubstr("| 2000 : 2000 | 50 % |"));
-  EXPECT_THAT(text, HasSubstr("| put, 64 in flight, unary calls | 150 | 75 | 1.50 | **1.50** |"));
+  EXPECT_THAT(text, HasSubstr("| put, 64 in flight | 75 | 150 | **1.50** (1.50) | 300 | **4.00** (3.00, 5.00) |"));
+  EXPECT_THAT(text, HasSubstr("| 2000 / 2000 / 2000 |"));
+  EXPECT_THAT(text, HasSubstr("does nothing: 600 per second"));
   EXPECT_THAT(text, Not(HasSubstr("million")));
 }
 

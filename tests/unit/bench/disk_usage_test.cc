@@ -1,4 +1,4 @@
-#include "bench/disk_usage.h"
+#include "bench/load/disk_usage.h"
 
 #include <stdlib.h>
 

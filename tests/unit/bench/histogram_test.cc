@@ -1,4 +1,4 @@
-#include "bench/histogram.h"
+#include "bench/load/histogram.h"
 
 #include <algorithm>
 #include <vector>

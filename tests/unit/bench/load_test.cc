@@ -1,4 +1,4 @@
-#include "bench/load.h"
+#include "bench/load/load.h"
 
 #include <deque>
 #include <functional>

@@ -1,4 +1,4 @@
-#include "bench/process_usage.h"
+#include "bench/load/process_usage.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>

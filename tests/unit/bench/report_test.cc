@@ -1,4 +1,4 @@
-#include "bench/report.h"
+#include "bench/load/report.h"
 
 #include <sstream>
 #include <string>
@@ -7,7 +7,7 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-#include "bench/plot.h"
+#include "bench/load/plot.h"
 
 namespace decree::bench {
 namespace {

@@ -1,4 +1,4 @@
-#include "bench/workload.h"
+#include "bench/load/workload.h"
 
 #include <cmath>
 #include <map>
@@ -9,7 +9,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "bench/zipf.h"
+#include "bench/load/zipf.h"
 
 namespace decree::bench {
 namespace {

@@ -71,4 +71,4 @@ decree_test(NAME rpc_test LABEL unit
     process/service_manager_test.cc
     process/signals_test.cc
     recent_problems_test.cc
-  LIBRARIES decree::rpc decree::rpc_process decree::client decree_cli decree_test_support)
+  LIBRARIES decree::rpc decree::rpc_process decree::client decree::proto_services decree_cli decree_test_support)

@@ -16,6 +16,7 @@
 #include <grpcpp/generic/generic_stub.h>
 #include <gtest/gtest.h>
 
+#include "decree/v1/peer.grpc.pb.h"
 #include "paxos/base/posix_clock.h"
 #include "rpc/channel_arguments.h"
 #include "rpc/peer/peer_service.h"

@@ -1,0 +1,19 @@
+# Settings that shorten the build and do not change the generated code.
+
+# Objects do not depend on the path of the checkout, so ccache serves every clone from the same entries.
+add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.)
+find_program(DECREE_CCACHE ccache)
+if(DECREE_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
+      CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime  # needed with precompiled headers
+      ${DECREE_CCACHE})
+endif()
+
+# GCC collects no garbage below 1 GB of heap. deploy/build.sh budgets the memory of a job accordingly.
+add_compile_options($<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1000000>)
+
+include(CheckLinkerFlag)
+check_linker_flag(CXX -fuse-ld=mold DECREE_HAS_MOLD)
+if(DECREE_HAS_MOLD)
+  add_link_options(-fuse-ld=mold)
+endif()
