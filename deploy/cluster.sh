@@ -1,29 +1,30 @@
 #!/usr/bin/env bash
-# A Decree cluster of local nodes, for trying things out.
+# Runs a Decree cluster on this machine, for development and experiments.
 #
-#   cluster.sh up [--nodes 3|5]   format what is new, start what is down, wait until there is a leader
-#   cluster.sh down               stop all nodes (SIGTERM)
-#   cluster.sh status             the state of every node
-#   cluster.sh stop N | start N   stop one node properly | start it again, and wait until it serves
-#   cluster.sh roll               restart the nodes one by one, the leader last; no request fails
-#   cluster.sh kill N             SIGKILL one node
-#   cluster.sh pause N | resume N SIGSTOP | SIGCONT
-#   cluster.sh add                one more node joins
-#   cluster.sh replace N          a new node takes the place of one, be it dead or alive, whose data then goes
-#   cluster.sh remove N           the cluster does without a node from now on, and its data goes
-#   cluster.sh logs N | pid N     the end of a node's log | its process id
-#   cluster.sh wipe               stop all nodes and remove their data
+# Commands:
+#   up                  format new nodes, start stopped ones, and wait until the cluster is healthy
+#   down                shut down all nodes gracefully
+#   wipe                shut down all nodes and delete their data
+#   status              show the state of every node
+#   roll                restart the nodes one at a time, the leader last
+#   stop N | start N    shut down node N gracefully | start it and wait until it serves
+#   kill N              send SIGKILL to node N
+#   pause N | resume N  send SIGSTOP | SIGCONT to node N
+#   add                 add a node
+#   replace N           replace node N, running or not, with a new node, and delete N's data
+#   remove N            remove node N from the cluster and delete its data
+#   logs N | pid N      print the end of node N's log | its process id
 #
 # Options, before or after the command:
-#   --data DIR       where the nodes live (default: ${XDG_STATE_HOME:-~/.local/state}/decree)
-#   --base-port P    clients on P, P+1, ..., peers on P+100, ... (default: 7001; remembered by `up`)
-#   --backup FILE    of `up`: the new cluster begins with what the backup has
-#   --accept-risk    of `remove`: even if the loss of one more node would then stop the cluster
-#   --config FILE    of `up` and `roll`: a TOML file. `nodes = 5` and `base-port = 8001` are as above; what
-#                    follows a line [decreed] are options of every node, in force from its next start on
+#   --data DIR          directory for all nodes (default: ${XDG_STATE_HOME:-~/.local/state}/decree)
+#   --nodes 3|5         with `up`: size of a new cluster (default: 3)
+#   --base-port P       with `up`: client ports start at P and peer ports at P+100 (default: 7001)
+#   --backup FILE       with `up`: restore a new cluster from this backup
+#   --config FILE       with `up` or `roll`: a TOML file with `nodes`, `base-port` and a [decreed] section
+#                       of options that each node uses from its next start
+#   --accept-risk       with `remove`: proceed even if one more node failure would then stop the cluster
 #
-# Without --base-port node N serves clients on port 7000+N and peers on 7100+N. It touches only processes that it started.
-# The programs are those in build/bin, or in the directory that DECREE_BIN names.
+# The script runs the programs in $DECREE_BIN (default: build/bin), and signals only processes that it started.
 set -euo pipefail
 
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
@@ -39,7 +40,7 @@ words=()
 fail() { echo "cluster.sh: $*" >&2; exit 1; }
 # This script for this cluster, to be typed.
 self() { printf 'cluster.sh --data %q' "$data"; }
-usage() { sed -n '2,26p' "${BASH_SOURCE[0]}" | sed 's/^# \{0,1\}//'; exit "$1"; }
+usage() { sed -n '1d; /^#/!q; s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; exit "$1"; }
 
 while [ $# -gt 0 ]; do
   case $1 in
@@ -339,7 +340,7 @@ forget_node() {
 
 # ---- Commands ----
 
-[ -x "$bin/decreed" ] && [ -x "$bin/decree" ] || fail "decreed and decree are not in $bin; build first: cmake -B build && cmake --build build -j2"
+[ -x "$bin/decreed" ] && [ -x "$bin/decree" ] || fail "decreed and decree are not in $bin; build first: $top/deploy/build.sh decreed decree"
 [ ${#words[@]} -ge 1 ] || usage 1
 [[ -z $base_port || $base_port =~ ^[1-9][0-9]*$ ]] && [ "${base_port:-7001}" -ge 1 ] && [ "${base_port:-7001}" -le 65400 ] ||
   fail "--base-port is $base_port; allowed is 1 to 65400"

@@ -43,7 +43,7 @@ page() {
 
 for program in decree decreed decree-bench; do
   page "$program"
-  for command in $("$programs/$program" --help | sed -n '/^Subcommands:/,/^$/s/^  \([a-z]\+\) .*/\1/p'); do
+  for command in $("$programs/$program" --help | sed -n '/[Cc]ommands:$/,/^$/s/^  \([a-z]\+\) .*/\1/p'); do
     page "$program" "$command"
   done
 done

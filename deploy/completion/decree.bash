@@ -16,15 +16,13 @@ _decree_values() {
 
 _decree() {
   local program=$1 word=${COMP_WORDS[COMP_CWORD]} previous=${COMP_WORDS[COMP_CWORD - 1]}
-  local command=() commands help more words i
+  local command=() commands help words i
   help=$("$program" --help 2>/dev/null) || return
   for ((i = 1; i < COMP_CWORD; i++)); do
-    commands=$(sed -n '/^Subcommands:/,/^$/s/^  \([a-z-]\+\) .*/\1/p' <<<"$help")
+    commands=$(sed -n '/[Cc]ommands:$/,/^$/s/^  \([a-z-]\+\) .*/\1/p' <<<"$help")
     grep -qxF -- "${COMP_WORDS[i]}" <<<"$commands" || continue
     command+=("${COMP_WORDS[i]}")
-    more=$("$program" "${command[@]}" --help)
-    # The program's own options may follow its commands, too.
-    help=$more$'\n'$(sed -n '/^  --/,/^$/p' <<<"$help" | grep -v -e '^  --version ')
+    help=$("$program" "${command[@]}" --help)
   done
   # Each option in one line.
   help=$(sed -z 's/\n \{10,\}/ /g' <<<"$help")
@@ -33,7 +31,7 @@ _decree() {
   elif [[ $word == -* ]]; then
     words=$(sed -nE 's/^  (-h,)?(--[a-z0-9-]+).*/\2/p' <<<"$help")
   else
-    words=$(sed -n '/^Subcommands:/,/^$/s/^  \([a-z-]\+\) .*/\1/p' <<<"$help")
+    words=$(sed -n '/[Cc]ommands:$/,/^$/s/^  \([a-z-]\+\) .*/\1/p' <<<"$help")
     [[ ${help%%$'\n\n'*} != *' FILE' ]] || words=FILE
   fi
   if [ "$words" = FILE ]; then

@@ -23,6 +23,7 @@
 #include "rpc/cli/syntax/arguments.h"
 #include "rpc/options/arguments.h"
 #include "rpc/options/checks.h"
+#include "rpc/options/help_format.h"
 #include "rpc/options/layered_options.h"
 #include "rpc/version.h"
 
@@ -30,13 +31,12 @@ namespace decree::rpc::cli {
 namespace {
 
 constexpr char kFooter[] =
-    "Exit codes: 0 done, 1 failed, 2 wrong usage, 3 no such key, 4 a condition, guard or bound is not met;\n"
-    "of health and status: 0 all is well, 1 the cluster does not serve, 3 it serves, but something is wrong.\n"
-    "Options may also be given in the environment, such as DECREE_ENDPOINTS=10.0.0.1:7001, or in the file\n"
-    "of --config, such as endpoints = [\"10.0.0.1:7001\"]. A flag overrides the environment, and the\n"
-    "environment overrides the file.\n"
-    "Each command has a --help of its own, with examples.\n"
-    "\nExamples:\n"
+    "Exit codes: 0 success, 1 failure, 2 usage error, 3 key not found, 4 condition, guard or bound not met.\n"
+    "For health and status: 0 healthy, 1 unavailable, 3 degraded. For alarm list: 3 if an alarm is active.\n\n"
+    "Common options can also be set in the environment, as in DECREE_ENDPOINTS=10.0.0.1:7001, or in the\n"
+    "--config file, as in endpoints = [\"10.0.0.1:7001\"]. A flag overrides the environment, which overrides\n"
+    "the file. Run `decree COMMAND --help` for a command's options and examples.\n\n"
+    "Examples:\n"
     "  decree put colour blue\n"
     "  decree get colour\n"
     "  decree status";
@@ -68,21 +68,27 @@ int Main(int argc, char** argv) {
   FLAGS_minloglevel = google::ERROR;
   google::InitGoogleLogging(argv[0]);
   Arguments arguments;
-  CLI::App app("Reads and writes the keys of a Decree cluster", "decree");
+  CLI::App app("Read and write keys in a Decree cluster, and administer the cluster", "decree");
   app.footer(kFooter);
   app.set_version_flag("--version", std::string(kVersion));
   // DECREE_BIN belongs to the scripts.
   LayeredOptions all(app, "DECREE_", {"DECREE_BIN"});
-  all.Add("endpoints", arguments.endpoints, "The nodes, separated by commas")->delimiter(',')->check(Address());
-  all.AddDuration("timeout", arguments.timeout, "How long a request may take, retries included", Milliseconds(1),
+  all.Add("endpoints", arguments.endpoints, "Client addresses of the nodes, separated by commas")
+      ->delimiter(',')
+      ->check(Address());
+  all.AddDuration("timeout", arguments.timeout, "Time limit for each request, including retries", Milliseconds(1),
                   Seconds(86'400));
-  all.Add("prefer", arguments.prefer,
-          "Which node a read asks first; default: the leader if the mode needs it, else all in turn")
+  all.Add(
+         "prefer", arguments.prefer,
+         "The node to try first for a read; default: the leader if the read mode needs it, otherwise each node in turn")
       ->check(OneOf({"nearest", "leader", "spread"}));
-  all.AddFlag("json", arguments.output.json, "Print JSON");
+  all.AddFlag("json", arguments.output.json, "Print results and errors as JSON lines");
   AddKeyCommands(app, arguments);
+  GroupNewCommands(app, "Key commands");
   AddFileCommands(app, arguments);
+  GroupNewCommands(app, "File commands");
   AddClusterCommands(app, arguments);
+  GroupNewCommands(app, "Cluster commands");
   const std::vector<std::string> words(argv + 1, argv + argc);
   std::ostringstream complaints;
   const std::optional<int> exit_code = all.Parse(words, std::cout, complaints);

@@ -1,6 +1,8 @@
 #include "rpc/options/help_format.h"
 
+#include <functional>
 #include <sstream>
+#include <utility>
 
 #include "paxos/base/status.h"
 #include "rpc/options/checks.h"
@@ -10,6 +12,12 @@ namespace {
 
 constexpr size_t kNameWidth = 28;
 constexpr size_t kTextWidth = 100 - kNameWidth;
+// CLI11's headings for commands and options that were given none.
+constexpr char kDefaultCommandGroup[] = "Subcommands";
+constexpr char kDefaultOptionGroup[] = "Options";
+
+// CLI11 represents a group of mutually exclusive options as a command without a name.
+bool IsOptionGroup(const CLI::App* command) { return command->get_name().empty(); }
 
 std::string Wrap(const std::string& text) {
   std::istringstream words(text);
@@ -40,7 +48,65 @@ ValueText DescribeValue(const CLI::Option& option) {
   return text;
 }
 
-HelpFormat::HelpFormat() { column_width(kNameWidth); }
+void GroupNewCommands(CLI::App& app, const std::string& heading) {
+  for (CLI::App* const command : app.get_subcommands([](CLI::App*) { return true; })) {
+    if (command->get_group() == kDefaultCommandGroup) command->group(heading);
+  }
+}
+
+HelpFormat::HelpFormat(Inherit inherit) : inherit_(inherit) {
+  column_width(kNameWidth);
+  label("SUBCOMMAND", "COMMAND");
+  label("SUBCOMMANDS", "COMMAND");
+  label("Positionals", "Arguments");
+}
+
+std::string HelpFormat::make_help(const CLI::App* app, std::string name, CLI::AppFormatMode mode) const {
+  if (mode == CLI::AppFormatMode::Sub) return make_expanded(app);
+  const std::string footer = app->get_footer();
+  return StrCat(app->get_description(), "\n", make_usage(app, std::move(name)), ListCommands(*app),
+                make_positionals(app), ListOptions(*app), ListInheritedOptions(*app),
+                footer.empty() ? "" : StrCat("\n", footer, "\n"));
+}
+
+std::string HelpFormat::ListCommands(const CLI::App& app) const {
+  std::string text;
+  std::string heading;
+  for (const CLI::App* const command : app.get_subcommands(std::not_fn(IsOptionGroup))) {
+    if (command->get_group() != heading) {
+      heading = command->get_group();
+      text += StrCat("\n", heading == kDefaultCommandGroup ? "Commands" : heading, ":\n");
+    }
+    text += make_subcommand(command);
+  }
+  return text;
+}
+
+std::string HelpFormat::ListGroup(const CLI::App& app, const std::string& heading) const {
+  const auto options = app.get_options(
+      [&heading](const auto* option) { return option->nonpositional() && option->get_group() == heading; });
+  // Options without a heading are hidden.
+  return heading.empty() || options.empty() ? "" : make_group(heading, false, options);
+}
+
+std::string HelpFormat::ListOptions(const CLI::App& app) const {
+  std::string text;
+  for (const std::string& heading : app.get_groups()) text += ListGroup(app, heading);
+  for (const CLI::App* const group : app.get_subcommands(IsOptionGroup)) text += make_expanded(group);
+  return text;
+}
+
+std::string HelpFormat::ListInheritedOptions(const CLI::App& command) const {
+  const CLI::App* program = &command;
+  while (program->get_parent() != nullptr) program = program->get_parent();
+  if (program == &command) return "";
+  if (inherit_ == Inherit::kCommonOptions) return ListGroup(*program, kCommonOptions);
+  std::string text;
+  for (const std::string& heading : program->get_groups()) {
+    if (heading != kDefaultOptionGroup) text += ListGroup(*program, heading);
+  }
+  return text;
+}
 
 std::string HelpFormat::make_option_opts(const CLI::Option* option) const {
   // The name of a positional argument says what it takes.

@@ -62,8 +62,9 @@ std::string AsComment(const std::string& text) {
 
 LayeredOptions::LayeredOptions(CLI::App& app, std::string prefix, std::vector<std::string> foreign)
     : app_(app), prefix_(std::move(prefix)), foreign_(std::move(foreign)) {
-  app.add_option("--config", file_, "A TOML file of options, with lines such as name = value")
+  app.add_option("--config", file_, "Read options from this TOML file of name = value lines")
       ->type_name("FILE")
+      ->group(kCommonOptions)
       ->envname(EnvironmentName("config"))
       ->take_last();
 }
@@ -72,6 +73,7 @@ CLI::Option* LayeredOptions::Register(CLI::Option* option, const std::string& na
   entries_.push_back({.name = name, .option = option, .is_bare = is_bare});
   // The option of a list takes one word, too, and leaves the next to the command.
   return option->envname(EnvironmentName(name))
+      ->group(group_)
       ->allow_extra_args(false)
       ->multi_option_policy(option->get_items_expected_max() > 1 ? CLI::MultiOptionPolicy::TakeAll
                                                                  : CLI::MultiOptionPolicy::TakeLast);

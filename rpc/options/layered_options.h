@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 #include <type_traits>
+#include <utility>
 #include <vector>
 
 #include <CLI/CLI.hpp>
@@ -19,6 +20,7 @@
 #include "paxos/base/status.h"
 #include "paxos/base/time.h"
 #include "rpc/options/checks.h"
+#include "rpc/options/help_format.h"
 #include "rpc/options/toml_file.h"
 
 namespace decree::rpc {
@@ -28,6 +30,9 @@ class LayeredOptions {
   // `app` must outlive this object. `prefix` begins the names of environment variables, as in DECREED_; those in
   // `foreign` begin so too, but are ignored.
   LayeredOptions(CLI::App& app, std::string prefix, std::vector<std::string> foreign = {});
+
+  // Lists the options that are added from now on under this heading of --help, instead of kCommonOptions.
+  void BeginGroup(std::string heading) { group_ = std::move(heading); }
 
   // Adds an option. Its default is the current `value`.
   template <typename T>
@@ -79,6 +84,7 @@ class LayeredOptions {
   CLI::App& app_;
   const std::string prefix_;
   const std::vector<std::string> foreign_;
+  std::string group_ = kCommonOptions;
   std::vector<Entry> entries_;
   std::map<std::string, CLI::Option*, std::less<>> retired_;
   std::string file_;

@@ -48,8 +48,9 @@ void AddReadOptions(CLI::App& app, ReadOptions& read, TokenFrom token_from) {
   const auto set = [&read, token_from](const std::string& text) { read = *ParseRead(text, token_from); };
   app.add_option_function<std::string>(
          "--read", set,
-         "linearizable: sees the latest write; quorum: the same, trusting no clock; stale: any node answers at once; "
-         "bounded: misses no write that is older; at-least: no older than an earlier answer")
+         "The read mode. linearizable sees every completed write; quorum does too, without relying on clocks; stale "
+         "reads any node's local state; bounded misses no write older than the duration; at-least is no older than an "
+         "earlier response")
       ->default_str("linearizable")
       ->check(CLI::Validator(check, Allowed(token_from)));
   // Options take effect in the order in which they were added.
@@ -58,7 +59,8 @@ void AddReadOptions(CLI::App& app, ReadOptions& read, TokenFrom token_from) {
       throw CLI::ValidationError("--or-linearizable", "it needs --read bounded=DURATION");
     read.or_linearizable = true;
   };
-  app.add_flag_callback("--or-linearizable", fall_back, "A node that cannot prove the bound asks the leader");
+  app.add_flag_callback("--or-linearizable", fall_back,
+                        "With a bounded read: fall back to a linearizable read if the node cannot prove the bound");
 }
 
 }  // namespace decree::rpc

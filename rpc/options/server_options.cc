@@ -5,6 +5,7 @@
 #include <charconv>
 #include <iostream>
 #include <map>
+#include <memory>
 #include <utility>
 
 #include <CLI/CLI.hpp>
@@ -13,6 +14,7 @@
 #include "rpc/channel_arguments.h"
 #include "rpc/host_port.h"
 #include "rpc/options/checks.h"
+#include "rpc/options/help_format.h"
 #include "rpc/options/layered_options.h"
 #include "rpc/options/units.h"
 #include "rpc/version.h"
@@ -32,132 +34,146 @@ static_assert(kCommandBytesMax + kMessageOverheadBytes <= kMessageBytesMax);
 static_assert(kBatchBytesLimit + kMessageOverheadBytes <= kMessageBytesMax);
 
 constexpr char kFooter[] =
-    "Every option may also be given in the environment, such as DECREED_HEARTBEAT=100ms, or in the\n"
-    "file of --config, such as heartbeat = \"100ms\". A flag overrides the environment, and the\n"
-    "environment overrides the file.";
+    "Each option can also be set in the environment, as in DECREED_HEARTBEAT=100ms, or in the --config\n"
+    "file, as in heartbeat = \"100ms\". A flag overrides the environment, which overrides the file.\n"
+    "Run `decreed COMMAND --help` for a command's options and examples.";
 
 void AddIdentityOptions(LayeredOptions& all, ServerOptions& options) {
-  all.Add("data", options.data, "The data directory, formatted by `decreed init`")->type_name("DIRECTORY");
-  all.Add("cluster", options.cluster, "The cluster that the data directory must belong to");
-  all.Add("node", options.node, "The node that the data directory must belong to; 0: any")
+  all.Add("data", options.data, "The data directory of this node")->type_name("DIRECTORY");
+  all.Add("cluster", options.cluster,
+          "The cluster name. `init` and `restore` store it; `serve` checks it against the data directory");
+  all.Add("node", options.node,
+          "The node id. `init` and `restore` store it; `serve` checks it against the data directory unless it is 0")
       ->check(Between(0, UINT32_MAX));
+  all.BeginGroup("Network options");
   all.Add("listen-client", options.listen_client,
-          "Where clients are served; default: this node's client address in the configuration")
+          "Address to listen on for clients; default: this member's client address")
       ->check(Address());
   all.Add("listen-peer", options.listen_peer,
-          "Where peers are served; default: this node's peer address in the configuration")
+          "Address to listen on for other nodes; default: this member's peer address")
       ->check(Address());
 }
 
 void AddProtocolOptions(LayeredOptions& all, ServerOptions& options) {
-  all.AddDuration("heartbeat", options.core.heartbeat, "How often a leader sends heartbeats", Milliseconds(10),
+  all.BeginGroup("Consensus options");
+  all.AddDuration("heartbeat", options.core.heartbeat, "Interval between the leader's heartbeats", Milliseconds(10),
                   Seconds(10));
   all.AddDuration("election-timeout-min", options.core.election_timeout_min,
-                  "A follower that hears nothing from a leader for a random time between this...", Milliseconds(50),
-                  Seconds(60));
+                  "Lower bound of the random election timeout. Must be at least two heartbeats, and at least the "
+                  "cluster's leader lease time",
+                  Milliseconds(50), Seconds(60));
   all.AddDuration(
       "election-timeout-max", options.core.election_timeout_max,
-      "...and this stands for election. The smaller one must be at least two heartbeats, and the cluster's lease",
+      "Upper bound of the random election timeout, after which a follower that hears no leader starts an election",
       Milliseconds(50), Seconds(120));
   all.AddDuration("finish-upgrade-after", options.core.raise_level_after,
-                  "When every member has run a new version for so long, what is new in it may be used, and there is no "
-                  "way back; 0: only after `decree upgrade finish`",
+                  "Finish an upgrade automatically once every member has run the new version for this long, which "
+                  "prevents a downgrade; 0 waits for `decree upgrade finish`",
                   Duration::zero(), std::chrono::hours(10 * 365 * 24));
-  all.AddSwitch("lease", options.core.uses_lease,
-                "on: as leader, serves reads without a message while it holds its lease; off: each takes a round "
-                "of messages. For machines whose clocks may stand still, such as guests that are frozen. Leases "
-                "are granted to other leaders all the same");
+  all.AddSwitch(
+      "lease", options.core.uses_lease,
+      "Serve linearizable reads locally under the leader lease. With off, each read needs a quorum round trip; use "
+      "that where clocks can pause, as on frozen virtual machines. The node still grants leases to other leaders");
 }
 
 void AddLimitOptions(LayeredOptions& all, ServerOptions& options) {
-  all.AddBytes("batch-max", options.core.batch_bytes_max, "The most that commands in one slot of the log may take",
-               1024, kBatchBytesLimit);
+  all.BeginGroup("Limit options");
+  all.AddBytes("batch-max", options.core.batch_bytes_max, "Maximum size of the commands in one log slot", 1024,
+               kBatchBytesLimit);
   all.Retire("slots-in-flight-max");
-  all.AddBytes("pending-max", options.core.pending_bytes_max, "The most that requests without an answer may take",
-               1 << 20, uint64_t{1} << 40);
+  all.AddBytes("pending-max", options.core.pending_bytes_max, "Maximum total size of the requests in flight", 1 << 20,
+               uint64_t{1} << 40);
   all.Add("requests-max", options.requests_max,
-          "How many requests may be without an answer; one client may have three quarters of them")
+          "Maximum number of requests in flight. One client may use three quarters of it")
       ->check(Between(1, 1'000'000));
-  all.AddDuration("queue-delay", options.queue_delay,
-                  "In overload, writes that belong to no pipeline or session are refused once they have waited so long",
-                  Milliseconds(1), Seconds(60));
+  all.AddDuration(
+      "queue-delay", options.queue_delay,
+      "Under overload, reject a write that has queued this long, unless it belongs to a pipeline or session",
+      Milliseconds(1), Seconds(60));
   all.Add("connections-max", options.connections_max,
-          "How many connections clients may have; fewer, if the process may not have so many files open")
+          "Maximum number of client connections. Reduced if the open file limit is too low")
       ->check(Between(1, 1'000'000));
-  all.Add("client-connections-max", options.client_connections_max, "How many of them may come from one address")
+  all.Add("client-connections-max", options.client_connections_max,
+          "Maximum number of client connections from one address")
       ->check(Between(1, 1'000'000));
   all.AddBytes("memory", options.memory_bytes_max,
-               "Memory for all but the caches below. When no more than 128 MiB of it are left, connections are reset",
+               "Memory limit, excluding key-index, record-cache and block-cache. The node resets connections when only "
+               "128 MiB of it remain",
                256 << 20, uint64_t{1} << 40);
 }
 
 void AddStorageOptions(LayeredOptions& all, ServerOptions& options) {
-  all.AddBytes("segment-size", options.log.segment_bytes, "Size of one segment of the log", 16 << 20,
+  all.BeginGroup("Storage options");
+  all.AddBytes("segment-size", options.log.segment_bytes, "Size of one segment file of the replicated log", 16 << 20,
                uint64_t{4} << 30);
   all.AddBytes("tail-size", options.log.tail_bytes,
-               "How much of the log is kept when it is trimmed, for nodes that were away for a while", 1 << 20,
+               "Amount of log to retain after trimming, so that nodes can catch up after a short outage", 1 << 20,
                uint64_t{1} << 40);
   all.AddBytes("log-keep-max", options.log.keep_bytes_max,
-               "How much of it is kept at most for a node that lacks more, and was heard of in the last ten minutes: "
-               "afterwards it is sent the whole state",
+               "Maximum amount of log to retain for a lagging member that was seen in the last ten minutes. A member "
+               "further behind needs a snapshot",
                1 << 20, uint64_t{1} << 40);
   all.AddBytes("snapshot-rate", options.core.snapshot_bytes_per_second,
-               "How much of another node's state this one takes in per second when no log has what it lacks", 64 << 10,
-               uint64_t{1} << 40);
-  all.AddBytes(
-      "checkpoint-size", options.core.checkpoint_bytes,
-      "The store is made durable when so much of the log was applied since the last time: what is not durable is "
-      "applied again at the next start, and cannot be trimmed",
-      1 << 20, uint64_t{1} << 40);
+               "Maximum bytes per second at which this node downloads a snapshot", 64 << 10, uint64_t{1} << 40);
+  all.AddBytes("checkpoint-size", options.core.checkpoint_bytes,
+               "Flush the store after applying this much log. Log that is not flushed cannot be trimmed and is "
+               "replayed at startup",
+               1 << 20, uint64_t{1} << 40);
   all.AddBytes("disk-reserve", options.store.disk_reserve_bytes,
-               "What clients' writes may not take of the disk: merging and removing need room, too. On its first half "
-               "deletes and compactions go on, and reads always",
+               "Free disk space that client writes may not use. Deletes and compaction may use half of it, and reads "
+               "always continue",
                96 << 20, uint64_t{1} << 40);
   all.AddBytes("store-quota", options.store_bytes_max,
-               "How much the store may take on disk; 0: all that there is but the reserve", 0, uint64_t{1} << 50);
-  all.AddSwitch("compaction", options.history.is_compacted,
-                "on: old versions of keys are removed in time, and then cannot be read any more; off: only when "
-                "somebody asks for it. The leader's options count");
-  all.AddDuration("history-time", options.history.time, "How long old versions are kept...", Seconds(1),
-                  std::chrono::hours(10 * 365 * 24));
-  all.Add("history-revisions", options.history.revisions, "...and of how many changes at most")
+               "Maximum size of the store on disk; 0 allows all space except the disk reserve", 0, uint64_t{1} << 50);
+  all.AddSwitch(
+      "compaction", options.history.is_compacted,
+      "Compact the key history automatically. With off, only `decree compact` does. The leader's setting applies");
+  all.AddDuration("history-time", options.history.time, "Automatic compaction discards revisions older than this",
+                  Seconds(1), std::chrono::hours(10 * 365 * 24));
+  all.Add("history-revisions", options.history.revisions, "Automatic compaction keeps at most this many revisions")
       ->check(Between(1, 1'000'000'000'000));
   all.AddDuration("scrub-every", options.scrub_every,
-                  "How often all files are read again, slowly, to find what the disk has lost", Seconds(1),
+                  "Interval of the scrub, which slowly rereads all files to detect corruption", Seconds(1),
                   std::chrono::hours(365 * 24));
-  all.AddBytes(
-      "key-index", options.memory.key_index_bytes,
-      "Memory for keys and their counters; a put of a key that has no room in it looks it up on disk. With keys "
-      "of 24 bytes each MiB has room for 25,000",
-      1 << 20, uint64_t{4095} << 20);
-  all.AddBytes("record-cache", options.memory.record_cache_bytes,
-               "Memory for the values of the keys that were read last", 1 << 20, uint64_t{1} << 40);
+  all.BeginGroup("Cache options");
+  all.AddBytes("key-index", options.memory.key_index_bytes,
+               "Memory for the key index. One MiB holds 25,000 keys of 24 bytes; a put of a key outside the index "
+               "reads the disk",
+               1 << 20, uint64_t{4095} << 20);
+  all.AddBytes("record-cache", options.memory.record_cache_bytes, "Memory for the cache of recently read values",
+               1 << 20, uint64_t{1} << 40);
   all.AddBytes("block-cache", options.store.block_cache_bytes,
-               "LevelDB's cache of blocks; what is read again comes from the record cache first", 1 << 20,
+               "Memory for LevelDB's block cache, which serves reads that miss the record cache", 1 << 20,
                uint64_t{1} << 40);
-  all.Add("open-files-max", options.store.open_files_max, "How many files LevelDB may keep open")
+  all.Add("open-files-max", options.store.open_files_max, "Maximum number of files that LevelDB keeps open")
       ->check(Between(64, 1'000'000));
 }
 
 void AddLoggingOptions(LayeredOptions& all, ServerOptions& options) {
-  all.Add("log-level", options.log_level, "The least severe messages to log")
+  all.BeginGroup("Logging options");
+  all.Add("log-level", options.log_level, "Minimum severity of logged messages")
       ->check(OneOf({"info", "warning", "error"}));
   all.Add("log-verbosity", options.log_verbosity,
-          "0: none; 1: also a line for what happens to each ballot; 2: also one for each message")
+          "Debug logging: 0 is off, 1 logs every ballot event, 2 also logs every message")
       ->check(Between(0, 2));
-  all.Add("log-dir", options.log_file.directory,
-          "Where log files go: decreed.log, before it decreed.log.1, and so on; default: standard error")
+  all.Add(
+         "log-dir", options.log_file.directory,
+         "Write messages to decreed.log in this directory, rotated to decreed.log.1 and so on; default: standard error")
       ->type_name("DIRECTORY");
-  all.AddBytes("log-size", options.log_file.bytes_max, "Size of one log file", 64 << 10, uint64_t{1} << 40);
-  all.Add("log-files", options.log_file.files_max, "How many log files are kept")->check(Between(1, 1000));
+  all.AddBytes("log-size", options.log_file.bytes_max, "Size at which decreed.log is rotated", 64 << 10,
+               uint64_t{1} << 40);
+  all.Add("log-files", options.log_file.files_max,
+          "Number of files to keep in the log directory, including decreed.log")
+      ->check(Between(1, 1000));
 }
 
 void AddServe(CLI::App& app) {
-  CLI::App* const serve = app.add_subcommand("serve", "Runs the node whose data directory is --data");
+  CLI::App* const serve = app.add_subcommand("serve", "Run a node from its data directory");
   serve->fallthrough();
+  serve->formatter(std::make_shared<HelpFormat>(HelpFormat::Inherit::kAllOptions));
   serve->footer(
-      "The options are those of `decreed --help`.\n"
-      "\nExamples:\n"
+      "Each option can also be set in the environment, as in DECREED_HEARTBEAT=100ms, or in the --config file.\n\n"
+      "Examples:\n"
       "  decreed serve --data /var/lib/decree\n"
       "  DECREED_DATA=/var/lib/decree decreed serve --log-level warning\n"
       "  decreed serve --config /etc/decree/decreed.toml\n"
@@ -169,25 +185,23 @@ void AddFounding(CLI::App& command, InitOptions& options) {
   const auto add = [&command](const char* name, auto& value, const char* what) {
     return command.add_option(name, value, what)->capture_default_str();
   };
-  add("--member", options.members, "One for each node: ID=PEERHOST:PORT,CLIENTHOST:PORT")->required();
-  add("--q1", options.q1, "Size of a phase-1 quorum; default: a majority")->check(Between(1, 64));
-  add("--q2", options.q2, "Size of a phase-2 quorum; default: a majority")->check(Between(1, 64));
+  add("--member", options.members, "A founding member, as ID=PEERHOST:PORT,CLIENTHOST:PORT. Repeat it for each node")
+      ->required();
+  add("--q1", options.q1, "Size of the phase 1 (election) quorum; default: a majority")->check(Between(1, 64));
+  add("--q2", options.q2, "Size of the phase 2 (write) quorum; default: a majority")->check(Between(1, 64));
   AddDuration(command, "--lease-time", options.lease,
-              "How long a leader may serve reads alone; at most the smallest election timeout; 0: no leases",
-              Duration::zero(), Seconds(60));
-  add("--drift-ppm", options.drift_ppm, "How much the rates of two nodes' clocks may differ, in parts per million")
+              "Duration of the leader lease, at most --election-timeout-min; 0 disables it", Duration::zero(),
+              Seconds(60));
+  add("--drift-ppm", options.drift_ppm, "Maximum difference between the clock rates of two nodes, in parts per million")
       ->check(Between(0, 400'000));
 }
 
 CLI::App* AddInit(CLI::App& app, InitOptions& options) {
-  CLI::App* const init =
-      app.add_subcommand("init",
-                         "Formats a data directory for one node of a new cluster; needs --data, --cluster and "
-                         "--node. Members, quorums and lease must be the same on all nodes.");
+  CLI::App* const init = app.add_subcommand("init", "Format the data directory for one node of a new cluster");
   init->fallthrough();
   init->footer(
-      "--data, --cluster and --node are described by `decreed --help`.\n"
-      "\nExample, the first of three nodes:\n"
+      "Requires --data, --cluster, --node and --member. Give every node the same members, quorums and lease time.\n\n"
+      "Example, the first of three nodes:\n"
       "  decreed init --data /var/lib/decree --cluster prod --node 1 \\\n"
       "    --member 1=10.0.0.1:7101,10.0.0.1:7001 \\\n"
       "    --member 2=10.0.0.2:7101,10.0.0.2:7001 \\\n"
@@ -197,80 +211,73 @@ CLI::App* AddInit(CLI::App& app, InitOptions& options) {
 }
 
 CLI::App* AddRestore(CLI::App& app, InitOptions& options, std::string& file) {
-  CLI::App* const restore = app.add_subcommand(
-      "restore",
-      "Formats a data directory as `init` does, for one node of a new cluster that begins with all that a backup has. "
-      "Run it for each node, with the same file.");
+  CLI::App* const restore =
+      app.add_subcommand("restore", "Format the data directory for one node of a new cluster, from a backup");
   restore->fallthrough();
   restore->footer(
-      "--data, --cluster and --node are described by `decreed --help`.\n"
-      "\nExample, a cluster of one node:\n"
+      "Requires --data, --cluster, --node and --member. Run it for every node, with the same file and members.\n\n"
+      "Example, a cluster of one node:\n"
       "  decreed restore decree.backup --data /var/lib/decree --cluster prod --node 1 \\\n"
       "    --member 1=10.0.0.1:7101,10.0.0.1:7001");
-  restore->add_option("FILE", file, "The backup")->required();
+  restore->add_option("FILE", file, "The backup file to restore")->required();
   AddFounding(*restore, options);
   return restore;
 }
 
 CLI::App* AddBackup(CLI::App& app, std::string& file) {
-  CLI::App* const backup = app.add_subcommand(
-      "backup",
-      "Makes a backup of the data directory of a node that does not run, for when too few are left to go on: "
-      "`decreed restore` makes a new cluster of it. Of a cluster that runs `decree backup` makes a better one.");
+  CLI::App* const backup = app.add_subcommand("backup", "Back up the data directory of a stopped node");
   backup->fallthrough();
   backup->footer(
-      "--data is described by `decreed --help`.\n"
-      "\nExample:\n"
+      "Use this after the loss of a quorum, then `decreed restore`. For a running cluster use `decree backup`.\n\n"
+      "Example:\n"
       "  decreed backup decree.backup --data /var/lib/decree");
-  backup->add_option("FILE", file, "Where it goes")->required();
+  backup->add_option("FILE", file, "The backup file to write")->required();
   return backup;
 }
 
 CLI::App* AddJoin(CLI::App& app, JoinOptions& options) {
-  CLI::App* const join = app.add_subcommand(
-      "join",
-      "Makes this machine a member of a cluster that runs: asks it for an id, and formats --data. May "
-      "be run again until it has succeeded. Once `decreed serve` has caught up, the node gets its "
-      "vote by itself.");
+  CLI::App* const join =
+      app.add_subcommand("join", "Add this machine to a running cluster and format its data directory");
   join->fallthrough();
   join->footer(
-      "--data is described by `decreed --help`.\n"
-      "\nExamples:\n"
+      "The command is safe to repeat until it succeeds. Then run `decreed serve`: the node starts as a learner\n"
+      "and becomes a voting member once it has caught up.\n\n"
+      "Examples:\n"
       "  decreed join --data /var/lib/decree --endpoints 10.0.0.1:7001,10.0.0.2:7001 \\\n"
       "    --peer-address 10.0.0.4:7101 --client-address 10.0.0.4:7001\n"
       "  decreed join --data /var/lib/decree --endpoints 10.0.0.1:7001,10.0.0.2:7001 \\\n"
       "    --peer-address 10.0.0.3:7101 --client-address 10.0.0.3:7001 --replace n3");
-  join->add_option("--endpoints", options.endpoints, "Nodes of the cluster, as clients call them, separated by commas")
+  join->add_option("--endpoints", options.endpoints, "Client addresses of existing members, separated by commas")
       ->delimiter(',')
       ->check(Address())
       ->required();
-  join->add_option("--peer-address", options.peer_address, "Where other nodes will call this one")
+  join->add_option("--peer-address", options.peer_address, "The address at which other nodes reach this node")
       ->check(Address())
       ->required();
-  join->add_option("--client-address", options.client_address, "Where clients will call it")
+  join->add_option("--client-address", options.client_address, "The address at which clients reach this node")
       ->check(Address())
       ->required();
   AddNode(*join, "--replace", options.replaces,
-          "The node whose vote it gets, such as one whose disk is lost; this one may have its addresses");
-  join->add_flag("--wait", options.waits, "Tries until the cluster answers");
+          "The member to replace, such as n3, whether it is alive or lost. It is removed once this node has caught up. "
+          "This node may reuse the addresses of a lost member");
+  join->add_flag("--wait", options.waits, "Retry until the cluster responds");
   return join;
 }
 
 CLI::App* AddRebuild(CLI::App& app, std::vector<std::string>& endpoints) {
   CLI::App* const rebuild = app.add_subcommand(
-      "rebuild",
-      "Gives up the state of a node whose store is damaged or wrong. When it is started again it builds its state anew "
-      "from its log, or takes in that of another node, which must run already. Only while the node itself does not.");
+      "rebuild", "Delete the damaged or diverged store of a stopped node, so that the node rebuilds it");
   rebuild->fallthrough();
   rebuild
       ->add_option("--endpoints", endpoints,
-                   "Other nodes, as clients call them, separated by commas; needed if they have all moved since this "
-                   "node was formatted")
+                   "Client addresses of other members, separated by commas. Needed only if all of them have moved "
+                   "since this node was formatted")
       ->delimiter(',')
       ->check(Address());
   rebuild->footer(
-      "--data is described by `decreed --help`.\n"
-      "\nExample:\n"
+      "At its next start the node replays its log. If the log was trimmed, the node downloads a snapshot instead,\n"
+      "and another member must be running before you run this command.\n\n"
+      "Example:\n"
       "  decreed rebuild --data /var/lib/decree");
   return rebuild;
 }
@@ -405,13 +412,13 @@ Status InitOptions::Check(const ServerOptions& server) const {
 
 CommandLine ParseCommandLine(const std::vector<std::string>& arguments, std::ostream& out, std::ostream& err) {
   CommandLine line;
-  CLI::App app("A node of Decree, a replicated key-value store", "decreed");
+  CLI::App app("Run and maintain a node of Decree, a replicated key-value store", "decreed");
   app.footer(kFooter);
   app.set_version_flag("--version", std::string(kVersion));
   LayeredOptions all(app, "DECREED_");
   bool print_config = false;
-  app.add_flag("--print-config", print_config,
-               "With `serve`: prints the options with which it would start, as a file for --config, and exits");
+  app.add_flag("--print-config", print_config, "Print the effective options as a --config file, and exit")
+      ->group(kCommonOptions);
   AddIdentityOptions(all, line.server);
   AddProtocolOptions(all, line.server);
   AddLimitOptions(all, line.server);

@@ -71,31 +71,33 @@ struct Arguments {
 
 void AddOptions(CLI::App& app, Arguments& arguments, CampaignOptions& options) {
   app.add_option("--seed", arguments.first_seed, "The first seed")->capture_default_str();
-  app.add_option("--runs", arguments.runs, "How many seeds, counted up from the first")
+  app.add_option("--runs", arguments.runs, "Number of consecutive seeds to run")
       ->check(rpc::AtLeast(1))
       ->capture_default_str();
-  app.add_option("--nodes", arguments.nodes, "Nodes of the cluster")->check(rpc::OneOf(kSizes))->capture_default_str();
-  app.add_option("--virtual-seconds", arguments.virtual_seconds, "How long faults and load last")
+  app.add_option("--nodes", arguments.nodes, "Number of nodes in the cluster")
+      ->check(rpc::OneOf(kSizes))
+      ->capture_default_str();
+  app.add_option("--virtual-seconds", arguments.virtual_seconds, "Simulated duration of faults and load, in seconds")
       ->check(rpc::Between(1, 100'000))
       ->capture_default_str();
   app.add_option("--faults", options.faults,
-                 "all: each seed draws its own among all kinds; none; or the kinds that every seed "
-                 "has, separated by commas")
+                 "Faults to inject: all (each seed picks its own), none, or a comma-separated list")
       ->capture_default_str();
-  rpc::AddDuration(app, "--time-limit", arguments.time_limit, "Begin no run after this time; 0: no limit",
+  rpc::AddDuration(app, "--time-limit", arguments.time_limit, "Start no new run after this time; 0 means no limit",
                    Duration::zero(), Seconds(86'400));
-  app.add_option("--jobs", options.jobs, "Processes to spread the seeds over")
+  app.add_option("--jobs", options.jobs, "Number of parallel processes")
       ->check(rpc::Between(1, 256))
       ->capture_default_str();
   app.add_option("--seeds-file", arguments.seeds_file, "Run the seeds of this file (lines \"NODES SEED\")")
       ->type_name("FILE");
-  app.add_option("--plant", arguments.plant, "Break one rule on purpose; \"list\" names them");
+  app.add_option("--plant", arguments.plant, "Enable a planted bug; \"list\" prints their names");
   app.add_flag("--trace", options.run.trace, "Print every event");
   app.add_flag("--json", options.json, "Print the summary as JSON");
   app.add_flag("--clocks-beyond-margin", options.run.clocks_beyond_margin,
                "Let clocks drift far beyond the margin: a violation may be found");
-  app.add_flag("--basic-workload", options.run.basic_workload, "Clients only put, get, delete and swap");
-  app.add_flag("--quorum-reads", options.run.quorum_reads, "All linearizable reads are quorum reads");
+  app.add_flag("--basic-workload", options.run.basic_workload,
+               "Restrict clients to put, get, delete and compare-and-swap");
+  app.add_flag("--quorum-reads", options.run.quorum_reads, "Make every linearizable read a quorum read");
 }
 
 // False, and told, if something is wrong.
@@ -125,7 +127,7 @@ int Main(int argc, char** argv) {
   Arguments arguments;
   CampaignOptions options;
   options.jobs = std::max(1u, std::thread::hardware_concurrency());
-  CLI::App app("Runs simulated clusters and checks every rule after every step.", "decree-sim");
+  CLI::App app("Run simulated clusters and check every safety rule after every step", "decree-sim");
   AddOptions(app, arguments, options);
   if (const std::optional<int> exit_code = rpc::ParseArguments(app, argc, argv)) return *exit_code;
 

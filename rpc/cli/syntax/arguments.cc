@@ -9,7 +9,7 @@ namespace decree::rpc::cli {
 CLI::App* AddCommand(CLI::App& app, const char* name, const char* what, const std::vector<std::string>& examples) {
   CLI::App* const command = app.add_subcommand(name, what);
   command->fallthrough();
-  std::string footer("The options of `decree --help` may follow too.\n\nExamples:");
+  std::string footer("Examples:");
   for (const std::string& example : examples) footer += "\n  " + example;
   command->footer(footer);
   return command;
@@ -18,7 +18,7 @@ CLI::App* AddCommand(CLI::App& app, const char* name, const char* what, const st
 void AddRead(CLI::App& command, ReadOptions& read) { AddReadOptions(command, read, TokenFrom::kOption); }
 
 void AddRevision(CLI::App& command, uint64_t& revision) {
-  command.add_option("--revision", revision, "The keys as they were at this revision; default: as they are now")
+  command.add_option("--revision", revision, "Read the keys as of this revision instead of the latest")
       ->check(AtLeast(1));
 }
 
@@ -33,7 +33,7 @@ CLI::Validator Unescaped() {
   return CLI::Validator(unescape, "");
 }
 
-constexpr char kEscapes[] = "; \\\\ \\t \\n \\xHH in it stand for bytes";
+constexpr char kEscapes[] = ". Escapes: \\\\ \\t \\n \\xHH";
 
 CLI::Option* AddKey(CLI::App& command, std::string& key, const std::string& what) {
   return command.add_option("KEY", key, what + kEscapes)->transform(Unescaped());
@@ -41,7 +41,7 @@ CLI::Option* AddKey(CLI::App& command, std::string& key, const std::string& what
 
 // CLI11 would turn {} into an empty list, so take the option's results instead of `keys`.
 CLI::Option* AddKeys(CLI::App& command, std::vector<std::string>& keys) {
-  return command.add_option("KEY", keys, StrCat("One or several", kEscapes))->transform(Unescaped());
+  return command.add_option("KEY", keys, StrCat("One or more keys", kEscapes))->transform(Unescaped());
 }
 
 CLI::Option* AddPrefix(CLI::App& command, const char* name, std::string& prefix, const std::string& what) {

@@ -33,14 +33,17 @@ int ImportFile(Client& client, const Arguments& arguments) {
 }
 
 void AddImport(CLI::App& app, Arguments& arguments) {
-  CLI::App* const command =
-      AddCommand(app, "import", "Puts every line KEY<TAB>VALUE of a file; \\\\ \\t \\n \\xHH in it stand for bytes",
-                 {"decree import keys.txt", "decree import keys.txt --from-line 5001",
-                  "decree export - --endpoints 10.0.0.1:7001 | decree import -"});
-  command->add_option("FILE", arguments.file, "\"-\": standard input")->required();
-  command->add_option("--from-line", arguments.from_line, "Skips the lines before this one")->check(AtLeast(1));
+  CLI::App* const command = AddCommand(app, "import", "Write the keys of a file with one KEY<TAB>VALUE per line",
+                                       {"decree import keys.txt", "decree import keys.txt --from-line 5001",
+                                        "decree export - --endpoints 10.0.0.1:7001 | decree import -"});
+  command
+      ->add_option("FILE", arguments.file,
+                   "The file to read, or - for standard input. Escapes in keys and values: \\\\ \\t \\n \\xHH")
+      ->required();
+  command->add_option("--from-line", arguments.from_line, "Start at this line, to resume an interrupted import")
+      ->check(AtLeast(1));
   command->footer(
-      StrCat("Unless --timeout is set, each line may take ", kImportTimeout.count(), " s.\n", command->get_footer()));
+      StrCat("Unless --timeout is set, each line may take ", kImportTimeout.count(), " s.\n\n", command->get_footer()));
   command->callback([&arguments] {
     arguments.usual_timeout = kImportTimeout;
     arguments.has_session = true;
@@ -50,19 +53,20 @@ void AddImport(CLI::App& app, Arguments& arguments) {
 
 void AddExport(CLI::App& app, Arguments& arguments) {
   CLI::App* const command =
-      AddCommand(app, "export", "Writes all keys, as they were at one moment, to a file that import takes",
+      AddCommand(app, "export", "Write the keys of one revision to a file that `decree import` can read",
                  {"decree export keys.txt", "decree export - --prefix users/ | grep alice",
                   "decree export before.txt --revision 5000 --read stale"});
   const auto is_named = [](const std::string& file) { return file.empty() ? "the name of the file is empty" : ""; };
   command
       ->add_option("FILE", arguments.export_request.file,
-                   "\"-\": standard output; into a pipe only the keys, with --json as JSON lines")
+                   "The file to write, or - for standard output. A pipe gets no header or trailer line, and JSON lines "
+                   "with --json")
       ->required()
       ->check(CLI::Validator(is_named, ""));
-  AddPrefix(*command, "--prefix", arguments.export_request.prefix, "Only keys that begin so");
+  AddPrefix(*command, "--prefix", arguments.export_request.prefix, "Export only the keys with this prefix");
   AddRevision(*command, arguments.export_request.revision);
   command->add_flag("--resume", arguments.export_request.is_resumed,
-                    "Goes on with what an interrupted export has left, at the revision that it had");
+                    "Resume an interrupted export at its original revision");
   AddRead(*command, arguments.export_request.read);
   command->callback([&arguments] {
     if (arguments.export_request.file == "/dev/stdout") arguments.export_request.file = "-";
@@ -72,11 +76,12 @@ void AddExport(CLI::App& app, Arguments& arguments) {
 
 void AddBackup(CLI::App& app, Arguments& arguments) {
   CLI::App* const backup =
-      AddCommand(app, "backup", "Writes all that the cluster has, history included, to a file for `decreed restore`",
+      AddCommand(app, "backup", "Write all keys and their history to a file for `decreed restore`",
                  {"decree backup decree-$(date +%F).backup", "decree backup - | ssh host 'cat >decree.backup'",
                   "decree backup --verify decree.backup"});
-  backup->add_option("FILE", arguments.file, "\"-\": standard output")->required();
-  backup->add_flag("--verify", arguments.verifies, "Reads such a file to its end, and tells what it holds");
+  backup->add_option("FILE", arguments.file, "The backup file, or - for standard output")->required();
+  backup->add_flag("--verify", arguments.verifies,
+                   "Check an existing backup file and describe it, instead of taking a backup");
   backup->callback([&arguments] {
     arguments.run = [&arguments](Client& client) {
       return arguments.verifies ? VerifyBackup(arguments.output, arguments.file)

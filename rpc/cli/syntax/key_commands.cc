@@ -58,14 +58,14 @@ void AddGuard(CLI::App& command, Arguments& arguments) {
   };
   command
       .add_option_function<std::string>(
-          "--guard", set, "Only if that key is still the one created at that revision; 0: if there is none")
+          "--guard", set,
+          "Write only if KEY exists and was created at REVISION; with revision 0, only if KEY is absent")
       ->type_name("KEY@REVISION")
       ->transform(Unescaped());
 }
 
 CLI::Option* AddPrevious(CLI::App& command, Arguments& arguments) {
-  return command.add_flag("--previous", arguments.tells_previous,
-                          "Also prints what was there before, as KEY<TAB>VALUE");
+  return command.add_flag("--previous", arguments.tells_previous, "Also print the previous value, as KEY<TAB>VALUE");
 }
 
 template <typename Request>
@@ -73,10 +73,11 @@ CLI::Option_group* AddExpectation(CLI::App& command, Request& request, const cha
   CLI::Option_group* const group = command.add_option_group("expected", how_many);
   group->add_option_function<std::string>(
       "--expect", [&request](const std::string& value) { request.set_expected_value(value); },
-      "The value that it has, without escapes");
-  AddField(*group, "--expect-version", request, &Request::set_expected_version, "Its version; 0: there is no such key");
+      "Require this current value, given without escapes");
+  AddField(*group, "--expect-version", request, &Request::set_expected_version,
+           "Require this version; 0 requires that the key is absent");
   AddField(*group, "--expect-revision", request, &Request::set_expected_mod_revision,
-           "The revision of its last change");
+           "Require that the key was last modified at this revision");
   return group;
 }
 
@@ -90,7 +91,8 @@ CLI::Option* AddBounds(CLI::App& command, Request& request) {
     request.set_end(bounds.at(1));
     return true;
   };
-  return command.add_option("--range", set, "Keys from FIRST on and before END; \"\": no bound")
+  return command
+      .add_option("--range", set, "Select the keys from FIRST up to but excluding END; \"\" leaves a side open")
       ->type_name("FIRST END")
       ->type_size(2)
       ->transform(Unescaped());
@@ -129,7 +131,7 @@ void RunWrite(Arguments& arguments, const Request& request) {
 template <typename Request>
 Request& MakeWrite(CLI::App& command, Arguments& arguments) {
   const auto request = std::make_shared<Request>();
-  AddKey(command, arguments.key, "Up to 4,096 bytes")->required();
+  AddKey(command, arguments.key, "The key, up to 4,096 bytes")->required();
   AddGuard(command, arguments);
   if constexpr (requires { request->return_previous(); }) AddPrevious(command, arguments);
   command.callback([&arguments, request] { RunWrite(arguments, *request); });
@@ -137,16 +139,18 @@ Request& MakeWrite(CLI::App& command, Arguments& arguments) {
 }
 
 void AddPut(CLI::App& app, Arguments& arguments) {
-  CLI::App* const put = AddCommand(app, "put", "Sets a key",
+  CLI::App* const put = AddCommand(app, "put", "Set the value of a key",
                                    {"decree put colour blue", "date | decree put started -",
                                     "decree put lock \"$HOSTNAME\" --if-absent", "decree put plan b --guard lock@17"});
-  AddKey(*put, arguments.key, "Up to 4,096 bytes")->required();
-  put->add_option("VALUE", arguments.value, "As it stands, without escapes; \"-\": from standard input")->required();
+  AddKey(*put, arguments.key, "The key, up to 4,096 bytes")->required();
+  put->add_option("VALUE", arguments.value, "The value, without escapes, or - to read it from standard input")
+      ->required();
   AddGuard(*put, arguments);
   CLI::Option* const previous = AddPrevious(*put, arguments);
-  const CLI::Option* const if_absent = put->add_flag("--if-absent")
-                                           ->description("Only if there is no such key; prints what it holds otherwise")
-                                           ->excludes(previous);
+  const CLI::Option* const if_absent =
+      put->add_flag("--if-absent")
+          ->description("Write only if the key is absent; otherwise print its value and exit with 4")
+          ->excludes(previous);
   put->callback([&arguments, if_absent] {
     if_absent->count() > 0 ? RunWrite(arguments, v1::PutIfAbsentRequest()) : RunWrite(arguments, v1::PutRequest());
   });
@@ -154,23 +158,23 @@ void AddPut(CLI::App& app, Arguments& arguments) {
 
 void AddCompareAndSwap(CLI::App& app, Arguments& arguments) {
   CLI::App* const cas =
-      AddCommand(app, "cas", "Sets a key if it is as expected; prints what it holds otherwise",
+      AddCommand(app, "cas", "Compare and swap: set a key if it matches a condition, or else print it and exit with 4",
                  {"decree cas colour green --expect blue", "decree cas owner \"$HOSTNAME\" --expect-absent",
                   "decree cas colour red --expect-version 3", "decree cas colour --with 'tr a-z A-Z'"});
-  AddKey(*cas, arguments.key, "Up to 4,096 bytes")->required();
+  AddKey(*cas, arguments.key, "The key, up to 4,096 bytes")->required();
   AddGuard(*cas, arguments);
   const auto shared_request = std::make_shared<v1::CompareAndSwapRequest>();
   auto& request = *shared_request;
-  CLI::Option* const value = cas->add_option("NEW", arguments.value, "The new value; \"-\": from standard input");
-  CLI::Option_group* const expected = AddExpectation(*cas, request, "Exactly one of");
+  CLI::Option* const value =
+      cas->add_option("NEW", arguments.value, "The new value, or - to read it from standard input");
+  CLI::Option_group* const expected = AddExpectation(*cas, request, "Conditions (give exactly one)");
   expected->add_flag_callback(
-      "--expect-absent", [&request] { request.set_expected_absent(true); }, "There is no such key");
-  const CLI::Option* const with =
-      expected->add_option("--with")
-          ->description(
-              "In place of NEW: a shell command that reads the value and prints the new one, byte for byte; it is run "
-              "again if another write comes first, unless --timeout has passed by then")
-          ->type_name("COMMAND");
+      "--expect-absent", [&request] { request.set_expected_absent(true); }, "Require that the key is absent");
+  const CLI::Option* const with = expected->add_option("--with")
+                                      ->description(
+                                          "Instead of NEW, pipe the current value through this shell command and write "
+                                          "its exact output. Retries after a concurrent write until --timeout")
+                                      ->type_name("COMMAND");
   expected->require_option(1);
   cas->callback([&arguments, shared_request, value, with] {
     if (value->empty() == with->empty()) throw CLI::ValidationError("give either NEW or --with");
@@ -183,50 +187,57 @@ void AddCompareAndSwap(CLI::App& app, Arguments& arguments) {
 }
 
 void AddIncrement(CLI::App& app, Arguments& arguments) {
-  CLI::App* const incr = AddCommand(app, "incr", "Adds to the number in a key, or to 0, and prints the sum",
+  CLI::App* const incr = AddCommand(app, "incr", "Add to a counter and print the result; an absent key counts as 0",
                                     {"decree incr visits", "decree incr seats -2 --min 0"});
   auto& request = MakeWrite<v1::AddRequest>(*incr, arguments);
   request.set_amount(1);
-  AddField(*incr, "AMOUNT", request, &v1::AddRequest::set_amount, "May be negative; default: 1");
-  AddField(*incr, "--min", request, &v1::AddRequest::set_min, "Refuses a sum below this");
-  AddField(*incr, "--max", request, &v1::AddRequest::set_max, "Refuses a sum above this");
+  AddField(*incr, "AMOUNT", request, &v1::AddRequest::set_amount,
+           "The amount to add, which may be negative; default: 1");
+  AddField(*incr, "--min", request, &v1::AddRequest::set_min, "Reject the write if the result is below this number");
+  AddField(*incr, "--max", request, &v1::AddRequest::set_max, "Reject the write if the result is above this number");
 }
 
 void AddMaxAndMin(CLI::App& app, Arguments& arguments) {
-  CLI::App* const max = AddCommand(app, "max", "Raises the number in a key, and prints it", {"decree max record 42"});
+  CLI::App* const max =
+      AddCommand(app, "max", "Raise a counter to at least NUMBER and print the result", {"decree max record 42"});
   AddField(*max, "NUMBER", MakeWrite<v1::MaxRequest>(*max, arguments), &v1::MaxRequest::set_number,
-           "What it is to be at least")
+           "The lowest value that the counter has afterwards")
       ->required();
-  CLI::App* const min = AddCommand(app, "min", "Lowers the number in a key, and prints it", {"decree min coldest -7"});
+  CLI::App* const min =
+      AddCommand(app, "min", "Lower a counter to at most NUMBER and print the result", {"decree min coldest -7"});
   AddField(*min, "NUMBER", MakeWrite<v1::MinRequest>(*min, arguments), &v1::MinRequest::set_number,
-           "What it is to be at most")
+           "The highest value that the counter has afterwards")
       ->required();
 }
 
 void AddAppend(CLI::App& app, Arguments& arguments) {
   CLI::App* const append =
-      AddCommand(app, "append", "Adds bytes to the end of a key's value",
+      AddCommand(app, "append", "Append bytes to the value of a key",
                  {"decree append guests alice,", "date | decree append starts - --length-max 4096"});
   auto& request = MakeWrite<v1::AppendRequest>(*append, arguments);
-  append->add_option("SUFFIX", arguments.value, "\"-\": from standard input")->required();
-  AddField(*append, "--length-max", request, &v1::AppendRequest::set_length_max, "Refuses a value of more bytes")
+  append->add_option("SUFFIX", arguments.value, "The bytes to append, or - to read them from standard input")
+      ->required();
+  AddField(*append, "--length-max", request, &v1::AppendRequest::set_length_max,
+           "Reject the write if the value would exceed this many bytes")
       ->check(Between(1, kv::kValueBytesMax));
 }
 
 void AddDelete(CLI::App& app, Arguments& arguments) {
-  CLI::App* const del = AddCommand(app, "del", "Deletes keys, one that is as expected, or all of a range",
+  CLI::App* const del = AddCommand(app, "del", "Delete keys by name, prefix or range",
                                    {"decree del colour", "decree del lock --expect \"$HOSTNAME\"",
                                     "decree del --prefix users/alice/ --yes", "decree del --range log/2024 log/2026",
                                     "decree list users/alice/ --keys-only | xargs -r -d '\\n' decree del --"});
   const auto range = std::make_shared<v1::DeleteRangeRequest>();
   const auto compared = std::make_shared<v1::CompareAndDeleteRequest>();
   const CLI::Option* const keys = AddKeys(*del, arguments.keys);
-  const CLI::Option* const prefix = AddPrefix(*del, "--prefix", *range->mutable_prefix(), "All keys that begin so");
+  const CLI::Option* const prefix =
+      AddPrefix(*del, "--prefix", *range->mutable_prefix(), "Delete all keys with this prefix");
   const CLI::Option* const bounds = AddBounds(*del, *range);
-  del->add_flag("--yes", arguments.is_sure, "Does not ask first");
+  del->add_flag("--yes", arguments.is_sure, "Delete a prefix or range without asking for confirmation");
   AddGuard(*del, arguments);
   AddPrevious(*del, arguments);
-  const CLI::App* const expected = AddExpectation(*del, *compared, "For a single key, one of")->require_option(0, 1);
+  const CLI::App* const expected =
+      AddExpectation(*del, *compared, "Conditions (at most one, for a single key)")->require_option(0, 1);
   del->callback([=, &arguments] {
     const bool is_range = prefix->count() + bounds->count() > 0;
     if ((keys->count() > 0) == is_range) {
@@ -254,17 +265,19 @@ void AddDelete(CLI::App& app, Arguments& arguments) {
 
 void AddTxn(CLI::App& app, Arguments& arguments) {
   CLI::App* const txn =
-      AddCommand(app, "txn", "Compares, reads and writes several keys at once: all of it, or nothing",
+      AddCommand(app, "txn", "Compare, read and write several keys in one atomic transaction",
                  {"decree txn transfer.txt", "printf 'incr alice -10 --min 0\\nincr bob 10\\n' | decree txn",
                   "printf 'if missing leader\\nput leader me\\nelse\\nget leader\\nend\\n' | decree txn --json"});
   txn->footer(StrCat(kTxnFormat, "\n\n", txn->get_footer()));
   const auto options = std::make_shared<v1::TxnRequest>();
-  txn->add_option("FILE", arguments.file, "Default, or \"-\": standard input");
+  txn->add_option("FILE", arguments.file, "The file that holds the transaction; default: standard input");
   AddGuard(*txn, arguments);
   AddRead(*txn, arguments.read);
-  AddField(*txn, "--keys-max", *options, &v1::TxnRequest::set_keys_max, "Refuses it if its ranges have more keys")
+  AddField(*txn, "--keys-max", *options, &v1::TxnRequest::set_keys_max,
+           "Reject the transaction if its ranges contain more keys than this")
       ->check(Between(1, kv::kBudgetKeys));
-  AddField(*txn, "--bytes-max", *options, &v1::TxnRequest::set_bytes_max, "Refuses it if it reads or deletes more")
+  AddField(*txn, "--bytes-max", *options, &v1::TxnRequest::set_bytes_max,
+           "Reject the transaction if it reads or deletes more bytes than this")
       ->check(Between(1, kv::kBudgetBytes));
   txn->callback([&arguments, options] {
     arguments.read.ApplyTo(*options);
@@ -280,11 +293,12 @@ void AddTxn(CLI::App& app, Arguments& arguments) {
 
 void AddGet(CLI::App& app, Arguments& arguments) {
   CLI::App* const get =
-      AddCommand(app, "get", "Prints the value of a key, byte by byte; of several, lines KEY<TAB>VALUE",
+      AddCommand(app, "get", "Print the value of a key, or KEY<TAB>VALUE lines for several keys",
                  {"decree get colour", "decree get colour shape --read stale", "decree get colour --json",
                   "decree get colour --read bounded=200ms --prefer nearest",
                   "decree get colour --read at-least=$(decree put colour red --json | jq -r .token)"});
-  get->footer("Several keys are read one by one. To see them at one revision, use txn or list.\n" + get->get_footer());
+  get->footer("Several keys are read one by one. To read them at one revision, use txn or list.\n\n" +
+              get->get_footer());
   CLI::Option* const keys = AddKeys(*get, arguments.keys)->required();
   // What etcd's get does, too.
   const auto refuse = [get](const char* name, const char* instead) {
@@ -305,16 +319,16 @@ void AddGet(CLI::App& app, Arguments& arguments) {
 v1::RangeRequest& MakeRange(CLI::App& command, Arguments& arguments) {
   using Request = v1::RangeRequest;
   const auto range = std::make_shared<Request>();
-  AddPrefix(command, "--prefix,PREFIX", *range->mutable_prefix(), "Only keys that begin so");
+  AddPrefix(command, "--prefix,PREFIX", *range->mutable_prefix(), "Select the keys with this prefix");
   AddBounds(command, *range);
   const auto add = [&](const char* name, auto set, const char* what) {
     AddField(command, name, *range, set, what)->check(AtLeast(1));
   };
-  add("--limit", &Request::set_limit, "Ends after so many");
-  add("--min-create-revision", &Request::set_min_create_revision, "Only keys created at this revision or later");
-  add("--max-create-revision", &Request::set_max_create_revision, "Only keys created at this revision or earlier");
-  add("--min-mod-revision", &Request::set_min_mod_revision, "Only keys last changed at this revision or later");
-  add("--max-mod-revision", &Request::set_max_mod_revision, "Only keys last changed at this revision or earlier");
+  add("--limit", &Request::set_limit, "Stop after this many results");
+  add("--min-create-revision", &Request::set_min_create_revision, "Select keys created at or after this revision");
+  add("--max-create-revision", &Request::set_max_create_revision, "Select keys created at or before this revision");
+  add("--min-mod-revision", &Request::set_min_mod_revision, "Select keys last modified at or after this revision");
+  add("--max-mod-revision", &Request::set_max_mod_revision, "Select keys last modified at or before this revision");
   AddRevision(command, arguments.number);
   AddRead(command, arguments.read);
   command.callback([&arguments, range] {
@@ -331,40 +345,43 @@ void AddSort(CLI::App& command, v1::RangeRequest& range) {
   const auto set = [&range, names](const std::string& name) {
     range.set_sort(static_cast<v1::RangeRequest::Sort>(std::ranges::find(names, name) - names.begin()));
   };
-  command.add_option_function<std::string>("--sort", set, "The order; any but by key is for up to 10,000 keys")
+  command
+      .add_option_function<std::string>("--sort", set,
+                                        "Sort by this field. Any order other than key is limited to 10,000 keys")
       ->default_str("key")
       ->check(OneOf(names));
 }
 
 void AddList(CLI::App& app, Arguments& arguments) {
-  CLI::App* const list = AddCommand(app, "list", "Prints all keys, or those of a range, as lines KEY<TAB>VALUE",
+  CLI::App* const list = AddCommand(app, "list", "Print all keys, a prefix or a range as KEY<TAB>VALUE lines",
                                     {"decree list users/", "decree list --range a n --keys-only",
                                      "decree list jobs/ --sort mod-revision --reverse --limit 10"});
   v1::RangeRequest& range = MakeRange(*list, arguments);
   AddSort(*list, range);
   list->add_flag_callback(
-      "--reverse", [&range] { range.set_reverse(true); }, "In descending order");
+      "--reverse", [&range] { range.set_reverse(true); }, "Sort in descending order");
   CLI::Option* const keys_only = list->add_flag_callback(
-      "--keys-only", [&range] { range.set_keys_only(true); }, "Prints no values");
+      "--keys-only", [&range] { range.set_keys_only(true); }, "Print the keys without their values");
   list->add_flag_callback(
-          "--count", [&range] { range.set_count_only(true); }, "Prints only how many there are")
+          "--count", [&range] { range.set_count_only(true); }, "Print only the number of keys")
       ->excludes(keys_only);
 }
 
 void AddCount(CLI::App& app, Arguments& arguments) {
-  CLI::App* const count = AddCommand(app, "count", "Prints how many keys there are, in all or in a range",
+  CLI::App* const count = AddCommand(app, "count", "Count all keys, a prefix or a range",
                                      {"decree count", "decree count users/ --min-mod-revision 5000"});
   MakeRange(*count, arguments).set_count_only(true);
 }
 
 void AddHistory(CLI::App& app, Arguments& arguments) {
   CLI::App* const history = AddCommand(
-      app, "history", "Prints a key's changes, newest first, as REVISION<TAB>put<TAB>VALUE or REVISION<TAB>del",
+      app, "history", "Print a key's changes, newest first, as REVISION<TAB>put<TAB>VALUE or REVISION<TAB>del",
       {"decree history colour", "decree history colour --limit 2 --json"});
   const auto request = std::make_shared<v1::HistoryRequest>();
-  AddKey(*history, *request->mutable_key(), "Up to 4,096 bytes")->required();
-  AddField(*history, "--limit", *request, &v1::HistoryRequest::set_limit, "Ends after so many")->check(AtLeast(1));
-  AddField(*history, "--revision", *request, &v1::HistoryRequest::set_revision, "Leaves out the changes after this one")
+  AddKey(*history, *request->mutable_key(), "The key, up to 4,096 bytes")->required();
+  AddField(*history, "--limit", *request, &v1::HistoryRequest::set_limit, "Stop after this many results")
+      ->check(AtLeast(1));
+  AddField(*history, "--revision", *request, &v1::HistoryRequest::set_revision, "Omit the changes after this revision")
       ->check(AtLeast(1));
   AddRead(*history, arguments.read);
   history->callback([&arguments, request] {

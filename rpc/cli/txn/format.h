@@ -8,34 +8,39 @@
 
 namespace decree::rpc::cli {
 
-inline constexpr char kTxnFormat[] = R"(The text has one of these on each line:
+inline constexpr char kTxnFormat[] = R"(A transaction has one statement per line:
 
   put KEY VALUE [--previous | --if-absent]
   get KEY
   del KEYS [--previous]
   incr KEY [AMOUNT] [--min N] [--max N] [--previous]
-  max KEY NUMBER [--previous], and min
+  max KEY NUMBER [--previous]
+  min KEY NUMBER [--previous]
   append KEY SUFFIX [--length-max N] [--previous]
   list [PREFIX] [--range FIRST END] [--limit N] [--reverse] [--keys-only] [--sort ORDER]
-  count [PREFIX] [--range FIRST END] [--limit N]; both also with --min-mod-revision N and the like
-  if COMPARE     begins the operations for when it holds, and all further ones
-  and COMPARE    right after an if, or after another and
-  else           begins those for when one does not hold
-  end            ends the if
+  count [PREFIX] [--range FIRST END] [--limit N]
+  if COMPARE     starts the operations that run if all comparisons hold
+  and COMPARE    adds a comparison, directly after an if or another and
+  else           starts the operations that run if a comparison fails
+  end            closes the if
 
-  COMPARE        exists KEYS, missing KEYS, or WHAT KEYS RELATION OPERAND
-  WHAT           value, version, create-revision, mod-revision, lease
+  COMPARE        exists KEYS, missing KEYS, or FIELD KEYS RELATION OPERAND
+  FIELD          value, version, create-revision, mod-revision or lease
   KEYS           KEY, or every key of --prefix PREFIX or --range FIRST END
-  ORDER          key, version, create-revision, mod-revision
-  RELATION       =, !=, <, >; values are ordered as bytes, not as numbers
+  ORDER          key, version, create-revision or mod-revision
+  RELATION       =, !=, < or >; values compare as bytes, not as numbers
 
-Words with blanks stand in double quotes, and \" \\ \t \n \xHH in them for bytes. # begins a remark.
-Compares see the keys as they were before; get, list and count see the writes above them. A missing key
-has 0 for all numbers, and no compare of its value holds. No key may be written twice. If an operation breaks
-a bound or limit, nothing is changed. A put --if-absent that finds its key does nothing, and the others go on;
-to stop them, use if missing. If the whole text is one if, and that does not hold, the exit code is 4.
-An error counts from 1: "operation 3" among those that were begun, each inner if too; "then 2" among those of an
-if or of the whole text, "otherwise 2" among those of an else.)";
+list and count also take the revision filters of `decree list`, such as --min-mod-revision N.
+Put words that contain spaces in double quotes. Escapes: \" \\ \t \n \xHH. # starts a comment.
+
+Comparisons see the state before the transaction; get, list and count also see the writes above them.
+For an absent key all numeric fields are 0 and every value comparison fails. A key may be written only
+once. If an operation breaks a bound or limit, nothing changes. A put --if-absent of an existing key does
+nothing and the other operations still run; use `if missing` to stop them. The exit code is 4 if the
+whole transaction is one if and its comparison fails.
+
+Errors count from 1. "operation 3" is the third operation started, counting nested ifs. "then 2" is the
+second operation of an if or of the whole transaction, and "otherwise 2" the second of an else.)";
 
 // kInvalidArgument begins with "LINE:COLUMN: ". A text that is a single `if` becomes the transaction itself; any other
 // becomes its `then`.
