@@ -1,8 +1,13 @@
 find_package(GTest CONFIG REQUIRED)
 include(GoogleTest)
 
+# A test's label decides when it runs. The quick tier is unit, sim, fuzz, compat, docs and cluster. The other labels are
+# parts of `run.sh --all`: long-sim, long-cluster, hostile and soak.
+
 # The tests' own code is built for quick compilation; what they test is not.
 set(decree_test_options -O0 -g1)
+# Tests are slow to compile, and an edit recompiles a whole batch.
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 12)
 
 # decree_test(NAME name LABEL unit|sim|cluster|fuzz SOURCES a.cc ... LIBRARIES target ...)
 # One gtest program; every TEST in it becomes a ctest of its own.
@@ -24,3 +29,4 @@ add_subdirectory(scenarios)
 add_subdirectory(tidy)
 add_subdirectory(process)
 add_subdirectory(compat)
+add_subdirectory(docs)

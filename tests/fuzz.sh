@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Fuzzes everything that reads bytes of others, with clang's libFuzzer: fuzz.sh [--build-only] [SECONDS [TARGET...]]
-# Each target of tests/fuzz/README.md runs for so many seconds, 60 unless it is said, two at a time. What it finds, and every
+# Each target of tests/fuzz/README.md runs for so many seconds, 60 unless it is said, one per core. What it finds, and every
 # input that is new to it, stays in build-fuzz/tests/fuzz/TARGET.
 # BUILD_DIR names another build directory than ./build; the one of the fuzzers stands beside it.
 set -euo pipefail
@@ -13,10 +13,9 @@ seconds=${1:-60}
 targets=("${@:2}")
 [ ${#targets[@]} -gt 0 ] || mapfile -t targets < <(basename -s _fuzz.cc "$top"/tests/fuzz/*_fuzz.cc)
 
-"$top/deploy/packages.sh" --fuzz
-cmake -S "$top" -B "$build" -DCMAKE_C_COMPILER=clang -DCMAKE_CXX_COMPILER=clang++ -DDECREE_FUZZ=ON \
-  -DDECREE_FUZZ_SECONDS="$seconds" >/dev/null
-cmake --build "$build" -j2 --target "${targets[@]/%/_fuzz}"
+"$top/deploy/packages.sh" --fuzz || exit 77
+BUILD_DIR=$build "$top/deploy/build.sh" -DCMAKE_CXX_COMPILER=clang++ -DDECREE_FUZZ=ON -DDECREE_FUZZ_SECONDS="$seconds" \
+  "${targets[@]/%/_fuzz}"
 if $build_only; then exit 0; fi
 names=$(IFS='|'; echo "${targets[*]}")
-ctest --test-dir "$build" --output-on-failure -j2 -L fuzz -R "^fuzz/($names)\$"
+ctest --test-dir "$build" --output-on-failure --no-tests=error -j"$("$top/deploy/jobs.sh")" -L fuzz -R "^fuzz/($names)\$"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs tests once more in instrumented builds, after ./tests/run.sh has built everything as it is:
+# Runs tests once more in instrumented builds:
 #   address, undefined   all unit tests, and a short simulation with 3 and with 5 nodes
 #   thread               the unit tests of rpc/, and processes whose threads are the server's own
 # With --build-only, it builds them and runs nothing.
@@ -12,10 +12,11 @@ thread=$build-thread
 [[ $* =~ ^(--build-only)?$ ]] || { echo "sanitizers.sh: the only option is --build-only" >&2; exit 2; }
 
 instrument() {  # DIRECTORY SANITIZERS TARGET...
-  cmake -S "$top" -B "$1" -DDECREE_TESTS=ON -DDECREE_SANITIZE="$2" >/dev/null
-  cmake --build "$1" -j2 --target "${@:3}"
+  BUILD_DIR=$1 "$top/deploy/build.sh" -DDECREE_TESTS=ON -DDECREE_SANITIZE="$2" "${@:3}"
 }
 
+"$top/deploy/packages.sh" --tests || exit 77
+"$top/deploy/build.sh" -DDECREE_TESTS=ON cluster_test
 instrument "$address" address,undefined \
   paxos_base_test paxos_core_test paxos_fs_test paxos_log_test paxos_node_test kv_test rpc_test bench_test support_test \
   decree-sim decree-scenario
@@ -23,9 +24,9 @@ instrument "$thread" thread decreed rpc_test
 [ $# -eq 0 ] || exit 0
 
 echo "== address and undefined behaviour"
-ctest --test-dir "$address" --output-on-failure -j2 -L unit
+ctest --test-dir "$address" --output-on-failure -j"$(nproc)" -L unit
 for nodes in 3 5; do
-  timeout 600 "$address/bin/decree-sim" --seed 1 --runs 50 --nodes "$nodes" --jobs 2
+  timeout 600 "$address/bin/decree-sim" --seed 1 --runs 50 --nodes "$nodes"
 done
 
 echo "== threads"
@@ -33,16 +34,14 @@ reports=$(mktemp -d)
 trap 'rm -r "$reports"' EXIT
 export TSAN_OPTIONS="suppressions=$top/tests/thread_sanitizer.supp log_path=$reports/report"
 failed=0
-# Instrumented code is slow enough to miss a test's patience, so what fails gets a second try. A race is reported all the
-# same.
-twice() { "$@" || "$@" || failed=1; }
 # Left out are megabytes that gRPC's own threads have passed on, a suppressed race at every word.
-twice timeout 300 "$thread/bin/rpc_test" --gtest_brief=1 \
-  --gtest_filter=-PipelineTest.LargeRequestsAreSpreadOverBatches:ForwarderTest.LargeOnesAreFewerAtOnce
+timeout 300 "$thread/bin/rpc_test" --gtest_brief=1 \
+  --gtest_filter=-PipelineTest.LargeRequestsAreSpreadOverBatches:ForwarderTest.LargeOnesAreFewerAtOnce || failed=1
 # The memory that the sanitizer itself takes is no reason to reset connections.
 export DECREED=$thread/bin/decreed DECREED_MEMORY=64GiB
-twice timeout 600 "$build/bin/cluster_test" --gtest_brief=1 \
-  --gtest_filter='HandOverTest.*:StandardServicesTest.*:ClusterTest.Sigterm*:SessionTest.Old*:RangeTest.Pages*:TransactionTest.A*:PipelineTest.*:-HandOverTest.*AtOnce'
+timeout 600 "$build/bin/cluster_test" --gtest_brief=1 \
+  --gtest_filter='HandOverTest.*:StandardServicesTest.*:ClusterTest.Sigterm*:SessionTest.Old*:RangeTest.Pages*:TransactionTest.A*:PipelineTest.*:-HandOverTest.*AtOnce' ||
+  failed=1
 if compgen -G "$reports/report*" >/dev/null; then
   cat "$reports"/report*
   failed=1

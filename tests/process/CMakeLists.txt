@@ -1,4 +1,4 @@
-# Real processes on loopback. One at a time: they share the machine's cores with the nodes.
+# Real processes on loopback.
 add_executable(cluster_test
   catch_up_test.cc
   cluster_test.cc
@@ -48,11 +48,29 @@ target_link_libraries(cluster_test PRIVATE decree::client decree::rpc_base decre
                                            GTest::gmock GTest::gtest_main)
 target_compile_options(cluster_test PRIVATE ${decree_test_options})
 add_executable(next_decreed support/next_decreed_main.cc)
-target_link_libraries(next_decreed PRIVATE decree::decreed decree::steady_waits decree_allocator)
+target_link_libraries(next_decreed PRIVATE decree::rpc decree::steady_waits decree_allocator)
 add_dependencies(cluster_test decreed next_decreed moved_wall_clock slow_sync)
-gtest_discover_tests(cluster_test TEST_PREFIX "cluster/" DISCOVERY_TIMEOUT 60
-  PROPERTIES LABELS cluster TIMEOUT 180 RUN_SERIAL TRUE
-             ENVIRONMENT "DECREED=$<TARGET_FILE:decreed>")
+
+# A test belongs to the quick tier unless one of these lists matches it.
+set(hostile_tests Hostile* *UnreadCallsTest.* *UntakenCallsTest.* *FloodTest.* *SmallFramesTest.*)
+set(long_tests
+  BoundsTest.AStoppedFollower* CompactionTest.GoesOnAfterARestart ConnectionsTest.*Greet* ConnectionsTest.ThatSay*
+  ConnectionsTest.ThatCome* HandOverTest.AnIdle* LibraryTest.AStopped* MembersTest.EachNodeIsReplaced OverloadTest.Bytes*
+  *RollTest.*/5 SlowDiskTest.*Hangs* UpgradeTest.GoesForwardAndBack)
+# Long tests that saturate a link, a disk or the processors, and so need the machine to themselves.
+set(saturating_tests *CatchUpTest.* LineTest.* PausedStreamTest.* SlowLinkTest.* SurgeTest.*)
+list(JOIN hostile_tests : hostile_filter)
+list(JOIN long_tests : long_filter)
+list(JOIN saturating_tests : saturating_filter)
+
+function(add_cluster_tests LABEL FILTER)
+  gtest_discover_tests(cluster_test TEST_PREFIX "cluster/" TEST_FILTER ${FILTER} DISCOVERY_TIMEOUT 60
+    PROPERTIES LABELS ${LABEL} TIMEOUT 300 ENVIRONMENT "DECREED=$<TARGET_FILE:decreed>" ${ARGN})
+endfunction()
+add_cluster_tests(cluster -${hostile_filter}:${long_filter}:${saturating_filter})
+add_cluster_tests(long-cluster ${long_filter})
+add_cluster_tests(long-cluster ${saturating_filter} RUN_SERIAL TRUE)
+add_cluster_tests(hostile ${hostile_filter} RUN_SERIAL TRUE)
 
 # The same for as long as one likes; see soak.sh.
 add_executable(decree-soak
@@ -66,27 +84,22 @@ target_link_libraries(decree-soak PRIVATE decree::client decree::options decree_
 target_compile_options(decree-soak PRIVATE ${decree_test_options})
 add_dependencies(decree-soak decreed decree)
 add_test(NAME cluster/soak COMMAND decree-soak --minutes 1)
-set_tests_properties(cluster/soak PROPERTIES LABELS cluster TIMEOUT 400 RUN_SERIAL TRUE
+set_tests_properties(cluster/soak PROPERTIES LABELS soak TIMEOUT 400 RUN_SERIAL TRUE
                                              ENVIRONMENT "DECREED=$<TARGET_FILE:decreed>")
 
 # Scripts that try the programs as people do.
-function(add_script NAME TIMEOUT)
+function(add_script NAME LABEL)
   add_test(NAME cluster/${NAME}
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/scripts/${NAME}_test.sh ${PROJECT_SOURCE_DIR}
             ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
-  set_tests_properties(cluster/${NAME} PROPERTIES LABELS cluster TIMEOUT ${TIMEOUT} ${ARGN})
+  # The cost makes ctest start them first, because they take the longest.
+  set_tests_properties(cluster/${NAME} PROPERTIES LABELS ${LABEL} TIMEOUT 600 COST 100 SKIP_RETURN_CODE 77 ${ARGN})
 endfunction()
-add_script(backup 180 RUN_SERIAL TRUE)
-add_script(bench 180 RUN_SERIAL TRUE)
-add_script(command_line 180 RUN_SERIAL TRUE)
-add_script(completion 60)
-add_script(data_directory 60)
-add_script(deploy 60)
-add_script(distance 90 RUN_SERIAL TRUE)
-add_script(examples 300 RUN_SERIAL TRUE)
-add_script(full_disk 180 RUN_SERIAL TRUE SKIP_RETURN_CODE 77)
-add_script(members 120 RUN_SERIAL TRUE)
-add_script(moved_names 60 SKIP_RETURN_CODE 77)
-add_script(wall_clock 60)
+foreach(name backup bench build_jobs command_line completion data_directory deploy examples full_disk members moved_names
+             wall_clock)
+  add_script(${name} cluster)
+endforeach()
+add_script(bench_faults long-cluster RUN_SERIAL TRUE)
+add_script(distance long-cluster RUN_SERIAL TRUE)
 add_library(moved_wall_clock SHARED support/moved_wall_clock.cc)
 set_target_properties(moved_wall_clock PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})

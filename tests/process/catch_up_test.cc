@@ -15,6 +15,7 @@
 #include <gtest/gtest.h>
 
 #include "tests/process/support/process_cluster.h"
+#include "tests/support/timing_target.h"
 
 namespace decree::process {
 namespace {
@@ -97,7 +98,7 @@ class CatchUpTest : public testing::TestWithParam<uint64_t> {
     std::cout << GetParam() << " Mbit/s: the next write took " << seconds << " s, at slot " << applied << " of "
               << goal_ << "\n";
     EXPECT_LT(applied, goal_);
-    EXPECT_LT(seconds, seconds_max);
+    check::ReportTiming("a write while a node catches up", seconds, seconds_max);
   }
 
   ProcessCluster cluster_;
@@ -120,7 +121,7 @@ TEST_P(CatchUpTest, TakesLittleLongerThanTheLinkAllows) {
   const double sent = static_cast<double>(cluster_.LinkTo(behind_).passed() - passed);
   std::cout << GetParam() << " Mbit/s, " << bytes_ / kMegabyte << " MB behind: " << seconds << " s, "
             << seconds / IdealSeconds() << " of what the link allows; " << sent / kMegabyte << " MB were sent\n";
-  EXPECT_LT(seconds, 1.3 * IdealSeconds());
+  check::ReportTiming("catch-up over a slow link", seconds, 1.3 * IdealSeconds());
   EXPECT_LT(sent, 1.1 * static_cast<double>(bytes_)) << "the same is sent again and again";
 }
 

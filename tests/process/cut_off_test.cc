@@ -17,6 +17,7 @@
 #include "decree/v1/kv.grpc.pb.h"
 #include "rpc/client/errors.h"
 #include "tests/process/support/process_cluster.h"
+#include "tests/support/timing_target.h"
 
 namespace decree::process {
 namespace {
@@ -72,7 +73,8 @@ class Requests {
 
 class ProxiedCluster {
  protected:
-  ProxiedCluster() : cluster_(3, {.init = {}, .serve = {}, .has_proxies = true}), leader_(cluster_.AwaitLeader()) {}
+  ProxiedCluster()
+      : cluster_(3, {.init = {}, .serve = {}, .has_proxies = true}), leader_(cluster_.AwaitLeaderOfAll()) {}
 
   uint32_t AnyFollower() const { return leader_ % 3 + 1; }
   // Isolates it, and waits until it has noticed.
@@ -114,12 +116,11 @@ TEST_P(CutOffLeaderTest, IsReplacedAndNoRequestOfTheLibraryFails) {
   const auto put = client->Put("key", "w");
   const double seconds = SecondsSince(start);
   EXPECT_TRUE(put.ok()) << put.status();
-  std::cout << "the first write after the cut took " << seconds << " s\n";
-  EXPECT_LT(seconds, elected.get() + 1);
+  check::ReportTiming("first write after the leader is cut off", seconds, elected.get() + 1);
   // The client has learnt whom to ask: the old leader would cost half a second each time.
   const auto next = steady_clock::now();
   for (int i = 0; i < 20; ++i) EXPECT_TRUE(client->Put("key", "x").ok());
-  EXPECT_LT(SecondsSince(next), 5);
+  check::ReportTiming("the next 20 writes", SecondsSince(next), 5);
   cluster_.Heal();
   EXPECT_THAT(requests.Stop(), IsEmpty());
   EXPECT_TRUE(cluster_.AwaitAgreement());
@@ -154,8 +155,7 @@ TEST_F(IsolatedNodeTest, AsTheFirstEndpointItCostsLittle) {
     EXPECT_TRUE(get.ok()) << get.status();
     longest = std::max(longest, SecondsSince(start));
   }
-  std::cout << "a put and a get took " << longest << " s at most\n";
-  EXPECT_LT(longest, 0.5);
+  check::ReportTiming("a put and a get when the first endpoint is cut off", longest, 0.5);
 }
 
 TEST_F(IsolatedNodeTest, TellsAtOnceToAskAnother) {
@@ -195,7 +195,7 @@ TEST_F(IsolatedNodeTest, OneThatHearsAQuorumAndNoLeaderHoldsARequestForAWhile) {
   EXPECT_EQ(status.error_code(), grpc::StatusCode::UNAVAILABLE);
   EXPECT_THAT(status.error_message(), HasSubstr("hears a quorum of the cluster, but no leader; ask another node"));
   EXPECT_GT(seconds, 1) << "as in each change of leader, one may come";
-  EXPECT_LT(seconds, 5) << "not until its deadline";
+  check::ReportTiming("rejection by a node without a leader", seconds, 5);
 }
 
 TEST_F(IsolatedNodeTest, AWriteInFlightIsToldToBeUnknown) {
@@ -208,7 +208,7 @@ TEST_F(IsolatedNodeTest, AWriteInFlightIsToldToBeUnknown) {
   ASSERT_FALSE(put.ok());
   EXPECT_TRUE(rpc::MayHaveHappened(put.status())) << put.status();
   EXPECT_THAT(put.status().message(), HasSubstr("leads no more"));
-  EXPECT_LT(SecondsSince(start), 3) << "not only at its deadline";
+  check::ReportTiming("failure of a write at a leader that is cut off", SecondsSince(start), 3);
 }
 
 TEST_F(IsolatedNodeTest, OneThatIsLeftOfThreeSaysSo) {

@@ -15,6 +15,7 @@
 #include "tests/process/support/load.h"
 #include "tests/process/support/process_cluster.h"
 #include "tests/support/linearizability.h"
+#include "tests/support/timing_target.h"
 
 namespace decree::process {
 namespace {
@@ -42,6 +43,17 @@ void AwaitReady(const ProcessCluster& cluster) {
   }
 }
 
+// How often another node has become leader through a transfer from this one, by the logs.
+size_t TransfersFrom(const ProcessCluster& cluster, uint32_t leader) {
+  const std::string line = StrCat("reason=handed_over predecessor=n", leader);
+  size_t count = 0;
+  for (uint32_t node = 1; node <= cluster.size(); ++node) {
+    const std::string log = cluster.Log(node);
+    for (size_t at = log.find(line); at != std::string::npos; at = log.find(line, at + 1)) ++count;
+  }
+  return count;
+}
+
 uint64_t Unanswered(const check::History& history) {
   uint64_t count = 0;
   for (const check::Operation& operation : history) count += operation.IsAnswered() ? 0 : 1;
@@ -58,12 +70,12 @@ TEST(HandOverTest, ALeaderThatIsToldToEndHandsOverFirst) {
     AwaitReady(cluster);
     const auto client = cluster.NewClientOf(leader % 3 + 1, Seconds(30));
     ASSERT_TRUE(client->Put("warm", "up").ok());
-    const auto started = steady_clock::now();
+    const size_t transfers = TransfersFrom(cluster, leader);
     cluster.Signal(leader, SIGTERM);
     ASSERT_TRUE(WaitFor([&] { return cluster.StatusOf(leader % 3 + 1).leader() != leader; }));
     const auto put = client->Put("k", "v");
     EXPECT_TRUE(put.ok()) << put.status();
-    EXPECT_LT(steady_clock::now() - started, kElectionTimeout / 2) << "nobody was handed leadership";
+    EXPECT_EQ(TransfersFrom(cluster, leader), transfers + 1) << "nobody was handed leadership";
     EXPECT_EQ(cluster.Wait(leader), 0);
     cluster.Start(leader);
   }
@@ -97,6 +109,7 @@ TEST(HandOverTest, AnIdleLeaderHandsOverAtOnce) {
     const uint32_t leader = cluster.AwaitLeader();
     AwaitReady(cluster);
     std::this_thread::sleep_for(std::chrono::milliseconds(200));
+    const size_t transfers = TransfersFrom(cluster, leader);
     const auto started = steady_clock::now();
     cluster.Signal(leader, SIGTERM);
     ASSERT_TRUE(WaitFor([&] {
@@ -104,14 +117,13 @@ TEST(HandOverTest, AnIdleLeaderHandsOverAtOnce) {
       return next != 0 && next != leader;
     }));
     gaps.push_back(steady_clock::now() - started);
+    EXPECT_TRUE(WaitFor([&] { return TransfersFrom(cluster, leader) > transfers; }));
     EXPECT_EQ(cluster.Wait(leader), 0);
     cluster.Start(leader);
   }
   std::sort(gaps.begin(), gaps.end());
-  std::cout << "without a leader for " << ToMilliseconds(gaps.front()) << " to " << ToMilliseconds(gaps.back())
-            << " ms\n";
   // An election because of silence takes twice as long.
-  EXPECT_LT(gaps[gaps.size() / 2], Milliseconds(300));
+  check::ReportTiming("median time without a leader after SIGTERM", gaps[gaps.size() / 2], Milliseconds(300));
 }
 
 TEST(HandOverTest, OnDemandToWhomIsNamedOrWhoeverIsMostAdvanced) {
@@ -120,7 +132,6 @@ TEST(HandOverTest, OnDemandToWhomIsNamedOrWhoeverIsMostAdvanced) {
   const auto client = cluster.NewClient(Seconds(30));
   ASSERT_TRUE(client->Put("k", "v").ok());
   const uint32_t heir = leader % 3 + 1;
-  const auto started = steady_clock::now();
   const auto named = client->TransferLeadership(heir);
   ASSERT_TRUE(named.ok()) << named.status();
   EXPECT_EQ(named->leader(), heir);
@@ -128,7 +139,8 @@ TEST(HandOverTest, OnDemandToWhomIsNamedOrWhoeverIsMostAdvanced) {
   ASSERT_TRUE(any.ok()) << any.status();
   EXPECT_NE(any->leader(), heir);
   EXPECT_TRUE(client->Put("k", "w").ok());
-  EXPECT_LT(steady_clock::now() - started, kElectionTimeout / 2);
+  EXPECT_EQ(TransfersFrom(cluster, leader), 1u);
+  EXPECT_EQ(TransfersFrom(cluster, heir), 1u);
 
   const auto stranger = client->TransferLeadership(9);
   EXPECT_THAT(stranger.status().message(), HasSubstr("n9 is no voting member"));

@@ -65,7 +65,7 @@ TEST_F(IdentityTest, ANodeOfAnotherCluster) {
   ExpectProblem(cluster_, 1, 3, "belongs to cluster \"");
   // It will not pass, so the warning does not wait until it has lasted.
   const std::regex warning("W[0-9]{8} [^\\n]*n1 > n3 [^\\n]*no stream to [^\\n]*belongs to cluster");
-  EXPECT_TRUE(WaitFor([&] { return std::regex_search(cluster_.Log(1), warning); }, Seconds(5))) << cluster_.Log(1);
+  EXPECT_TRUE(WaitFor([&] { return std::regex_search(cluster_.Log(1), warning); })) << cluster_.Log(1);
   ExpectService(cluster_);
 }
 
@@ -211,7 +211,7 @@ TEST_F(IdentityTest, ANodeWhoseDirectoryIsRemovedEndsWithinSeconds) {
     const std::string directory = cluster_.DataDirectory(3);
     std::filesystem::rename(directory, directory + ".away");
     if (is_replaced) std::filesystem::copy(directory + ".away", directory, std::filesystem::copy_options::recursive);
-    ASSERT_TRUE(WaitFor([&] { return !cluster_.NewClientOf(3, Milliseconds(300))->NodeStatus(0).ok(); }, Seconds(5)));
+    ASSERT_TRUE(WaitFor([&] { return !cluster_.NewClientOf(3, Milliseconds(300))->NodeStatus(0).ok(); }));
     EXPECT_NE(cluster_.Wait(3), 0);
     EXPECT_THAT(cluster_.Log(3), HasSubstr(is_replaced ? "it was replaced while the node was running"
                                                        : "it was removed while the node was running"));

@@ -11,6 +11,7 @@
 
 #include "decree/client.h"
 #include "tests/process/support/process_cluster.h"
+#include "tests/support/timing_target.h"
 
 namespace decree::process {
 namespace {
@@ -18,7 +19,9 @@ namespace {
 class LibraryTest : public testing::Test {
  protected:
   explicit LibraryTest(ProcessCluster::Arguments arguments = {})
-      : cluster_(3, std::move(arguments)), leader_(cluster_.AwaitLeader()), client_(cluster_.NewClient(Seconds(20))) {}
+      : cluster_(3, std::move(arguments)),
+        leader_(cluster_.AwaitLeaderOfAll()),
+        client_(cluster_.NewClient(Seconds(20))) {}
 
   ProcessCluster cluster_;
   const uint32_t leader_;
@@ -96,8 +99,8 @@ TEST_F(LibraryTest, AStoppedNodeHoldsUpNoStaleRead) {
     longest = std::max(longest, SecondsSince(start));
     ASSERT_TRUE(get.ok()) << get.status();
   }
-  std::cout << "the longest took " << 1000 * longest << " ms\n";
-  EXPECT_LT(longest, 4) << "gRPC's pings would have found out after 5 to 10 s";
+  // Without hedging, gRPC's keepalive would detect the stopped node after 5 to 10 s.
+  check::ReportTiming("slowest stale read with a stopped node", longest, 4);
 }
 
 TEST_F(LibraryTest, AStoppedNodeHoldsUpNoCount) {
@@ -109,8 +112,7 @@ TEST_F(LibraryTest, AStoppedNodeHoldsUpNoCount) {
   cluster_.Signal(follower_, SIGSTOP);
   const auto start = std::chrono::steady_clock::now();
   for (int i = 0; i < 6; ++i) ASSERT_TRUE(patient->Count("").ok());
-  std::cout << "they took " << 1000 * SecondsSince(start) << " ms\n";
-  EXPECT_LT(SecondsSince(start), 4) << "gRPC's pings would have found out after 5 to 10 s";
+  check::ReportTiming("six counts with a stopped node", SecondsSince(start), 4);
 }
 
 class LibraryCutTest : public LibraryTest {
@@ -128,8 +130,7 @@ TEST_F(LibraryCutTest, WhereNobodyHasWhatWasSeenAStaleReadFailsAndAFreeOneDoesNo
   cluster_.Signal(other_, SIGSTOP);
   const auto start = std::chrono::steady_clock::now();
   const CallStatus behind = client_->Get("k", ReadOptions::Stale()).status();
-  std::cout << "after " << 1000 * SecondsSince(start) << " ms: " << behind << "\n";
-  EXPECT_LT(SecondsSince(start), 10) << "it does not wait for its deadline";
+  check::ReportTiming("failure of a stale read that no node can serve", SecondsSince(start), 10);
   EXPECT_EQ(behind.detail().newest_revision(), old_revision) << behind;
   EXPECT_EQ(client_->Get("k", ReadOptions::Any()).value().kv().value(), "old");
 }

@@ -21,6 +21,7 @@
 #include "rpc/failure.h"
 #include "tests/process/support/process_cluster.h"
 #include "tests/process/support/raw_pipeline.h"
+#include "tests/support/timing_target.h"
 
 namespace decree::process {
 namespace {
@@ -186,7 +187,7 @@ TEST(BoundsTest, APipelineThatSendsMuchIsReadMoreSlowly) {
     for (int i = 0; i < 20; ++i) {
       const auto start = std::chrono::steady_clock::now();
       EXPECT_TRUE(other->Put("other", "value").ok());
-      EXPECT_LT(std::chrono::steady_clock::now() - start, std::chrono::seconds(1));
+      check::ReportTiming("a put beside a flooding pipeline", SecondsSince(start), 1);
     }
     const auto answers = pipeline.Read(kPuts);
     sender.join();

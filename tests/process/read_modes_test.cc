@@ -45,7 +45,7 @@ class ReadModesTest : public testing::Test {
   }
 
   ProcessCluster cluster_{3, {.init = {}, .serve = {}, .has_proxies = true}};
-  const uint32_t leader_ = cluster_.AwaitLeader();
+  const uint32_t leader_ = cluster_.AwaitLeaderOfAll();
   const uint32_t follower_ = leader_ % 3 + 1;
 };
 

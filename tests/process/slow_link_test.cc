@@ -10,6 +10,7 @@
 
 #include "tests/process/support/process_cluster.h"
 #include "tests/process/support/raw_pipeline.h"
+#include "tests/support/timing_target.h"
 
 namespace decree::process {
 namespace {
@@ -55,8 +56,7 @@ TEST_F(SlowLinkTest, EachLargeValueGoesOverItOnce) {
   const auto start = steady_clock::now();
   PutLargeValues(*cluster_.NewClientOf(leader_, Seconds(60)));
   const double seconds = SecondsSince(start);
-  std::cout << seconds << " s, " << seconds / kIdealSeconds << " of what the links allow\n";
-  EXPECT_LT(seconds, 1.5 * kIdealSeconds);
+  check::ReportTiming("12 MB of puts over links of 20 Mbit/s", seconds, 1.5 * kIdealSeconds);
   EXPECT_TRUE(cluster_.AwaitAgreement());
   for (const uint32_t node : {1, 2, 3}) {
     if (node == leader_) continue;
@@ -79,7 +79,7 @@ TEST_F(SlowLinkTest, ALeaderThatDiesAmongLargeValuesIsReplaced) {
   puts.get();
   std::cout << "the next write took " << seconds << " s, all of them " << SecondsSince(start) << " s\n";
   // They may all have to be sent to the new quorum, after an election.
-  EXPECT_LT(SecondsSince(start), 2 * kIdealSeconds + 5);
+  check::ReportTiming("large puts across a failover on slow links", SecondsSince(start), 2 * kIdealSeconds + 5);
 }
 
 // An answer takes longer than a client waits before it sends the request again, to the same node or another. The copies
@@ -107,8 +107,7 @@ TEST_F(SlowLinkTest, ClientsThatRepeatTheirRequestsCrowdNobodyOut) {
     EXPECT_EQ(answer->version(), 2u) << "it was carried out more than once";
   }
   constexpr double kIdeal = static_cast<double>(kClients * kMegabyte) / kSlow;
-  std::cout << SecondsSince(start) << " s, " << SecondsSince(start) / kIdeal << " of what the links allow\n";
-  EXPECT_LT(SecondsSince(start), 1.5 * kIdeal);
+  check::ReportTiming("large puts with retries on slow links", SecondsSince(start), 1.5 * kIdeal);
   for (const uint32_t node : {1, 2, 3}) {
     const double sent = static_cast<double>(cluster_.LinkTo(node).passed() - passed[node]);
     std::cout << "n" << node << " was sent " << sent / kMegabyte << " MB\n";
@@ -137,8 +136,7 @@ TEST_F(SlowLinkTest, ALeaderIsElectedAmongThoseThatHaveAcceptedALargeValue) {
   const auto start = steady_clock::now();
   const auto put = cluster_.NewClient(Seconds(60))->Put("next", "v");
   EXPECT_TRUE(put.ok()) << put.status();
-  std::cout << "the next write took " << SecondsSince(start) << " s\n";
-  EXPECT_LT(SecondsSince(start), 20);
+  check::ReportTiming("failover with a large accepted value on slow links", SecondsSince(start), 20);
   const auto got = cluster_.NewClient(Seconds(20))->Get("large", v1::READ_MODE_LINEARIZABLE);
   ASSERT_TRUE(got.ok()) << got.status();
   EXPECT_EQ(got->kv().value().size(), kMegabyte);

@@ -5,6 +5,5 @@
 set -euo pipefail
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 build=${BUILD_DIR:-$top/build}
-cmake --build "$build" -j2 --target decree-soak decreed decree >&2 ||
-  { echo "soak.sh: build the tests first: $top/tests/run.sh -L unit" >&2; exit 2; }
+"$top/deploy/build.sh" decree-soak decreed decree >&2
 DECREED=$build/bin/decreed exec "$build/bin/decree-soak" "$@"

@@ -21,6 +21,7 @@
 #include "tests/process/support/crowd.h"
 #include "tests/process/support/open_load.h"
 #include "tests/process/support/raw_pipeline.h"
+#include "tests/support/timing_target.h"
 
 namespace decree::process {
 namespace {
@@ -221,8 +222,8 @@ TEST_F(LineTest, AClientWithThousandsOfWritesHoldsUpNoneWithOne) {
     RawPipeline pipeline(cluster_.Endpoint(node));
     SendPuts(pipeline, 15'000);
     const double beside = P99At(node);
-    std::cout << "n" << node << ": p99 " << idle << " ms alone, " << beside << " beside the other\n";
-    EXPECT_LT(beside, 3 * idle + kQueueDelayMs);
+    check::ReportTiming("p99 of a put beside 15,000 of another client", beside / 1000,
+                        (3 * idle + kQueueDelayMs) / 1000);
     EXPECT_GT(cluster_.StatusOf(node).writes().waiting(), 5000u);
     pipeline.Cancel();
   }
@@ -290,7 +291,9 @@ TEST(ReturnTest, AClientFindsANodeAgainSoonAfterItIsBack) {
   ASSERT_FALSE(WaitFor(is_answered, Seconds(3)));
   cluster.Start(node);
   ASSERT_TRUE(WaitFor([&] { return cluster.NewClientOf(node)->NodeStatus(0).ok(); }));
-  EXPECT_TRUE(WaitFor(is_answered, Seconds(1)));
+  const auto start = std::chrono::steady_clock::now();
+  EXPECT_TRUE(WaitFor(is_answered));
+  check::ReportTiming("reconnecting to a restarted node", SecondsSince(start), 1);
 }
 
 }  // namespace

@@ -23,15 +23,18 @@ target_link_libraries(decree_sim
 add_executable(decree-sim decree_sim_main.cc)
 target_link_libraries(decree-sim PRIVATE decree_sim decree::options decree_allocator)
 
-# A fixed few hundred seeds; anybody can run thousands.
-foreach(cluster IN ITEMS 1:40 3:200 4:60 5:200 7:150)
-  string(REPLACE ":" ";" cluster ${cluster})
-  list(GET cluster 0 nodes)
-  list(GET cluster 1 runs)
-  add_test(NAME sim/${nodes}_nodes
-    COMMAND decree-sim --seed 1 --runs ${runs} --nodes ${nodes} --jobs 1)
-  set_tests_properties(sim/${nodes}_nodes PROPERTIES LABELS sim TIMEOUT 600)
-endforeach()
+# add_campaigns(LABEL NODES:RUNS...): fixed seeds, counted from 1.
+function(add_campaigns label)
+  foreach(cluster IN LISTS ARGN)
+    string(REPLACE ":" ";" cluster ${cluster})
+    list(GET cluster 0 nodes)
+    list(GET cluster 1 runs)
+    add_test(NAME ${label}/${nodes}_nodes COMMAND decree-sim --seed 1 --runs ${runs} --nodes ${nodes} --jobs 1)
+    set_tests_properties(${label}/${nodes}_nodes PROPERTIES LABELS ${label} TIMEOUT 600)
+  endforeach()
+endfunction()
+add_campaigns(sim 1:10 3:40 4:10 5:30 7:10)
+add_campaigns(long-sim 1:40 3:200 4:60 5:200 7:150)
 add_test(NAME sim/regression_seeds
   COMMAND decree-sim --seeds-file ${CMAKE_CURRENT_SOURCE_DIR}/regression_seeds.txt --jobs 1)
 # Most of them were found with this workload, and run differently with any other.
@@ -42,11 +45,11 @@ set_tests_properties(sim/regression_seeds sim/regression_seeds_basic PROPERTIES 
 add_test(NAME sim/clocks_beyond_the_margin_are_seen
   COMMAND decree-sim --seed 1 --runs 6000 --clocks-beyond-margin --basic-workload --jobs 1)
 set_tests_properties(sim/clocks_beyond_the_margin_are_seen PROPERTIES
-  LABELS sim TIMEOUT 600 PASS_REGULAR_EXPRESSION "history: missed what had been answered before")
+  LABELS long-sim TIMEOUT 600 PASS_REGULAR_EXPRESSION "history: missed what had been answered before")
 # Quorum reads do not mind, in the same runs: the test above ends at seed 259.
 add_test(NAME sim/quorum_reads_need_no_clock
   COMMAND decree-sim --seed 1 --runs 300 --clocks-beyond-margin --basic-workload --quorum-reads --jobs 1)
-set_tests_properties(sim/quorum_reads_need_no_clock PROPERTIES LABELS sim TIMEOUT 600)
+set_tests_properties(sim/quorum_reads_need_no_clock PROPERTIES LABELS long-sim TIMEOUT 600)
 add_test(NAME sim/unknown_fault_is_refused COMMAND decree-sim --faults power-loss,fire)
 set_tests_properties(sim/unknown_fault_is_refused PROPERTIES
   LABELS sim PASS_REGULAR_EXPRESSION "there is no fault .fire.")

@@ -1,9 +1,15 @@
 #!/usr/bin/env bash
-# planted_bugs.sh PATH-TO-DECREE-SIM: breaks one rule after another on purpose and demands that the
-# simulator finds each. The program must have been built with -DDECREE_PLANTED_BUGS=ON.
+# planted_bugs.sh [PATH-TO-DECREE-SIM]: breaks one rule after another on purpose and demands that the
+# simulator finds each. Without a path it builds the simulator with -DDECREE_PLANTED_BUGS=ON, in build-planted.
 set -euo pipefail
 
-sim=$1
+if [ $# -eq 0 ]; then
+  top=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
+  build=${BUILD_DIR:-$top/build}-planted
+  "$top/deploy/packages.sh" || exit 77
+  BUILD_DIR=$build "$top/deploy/build.sh" -DDECREE_PLANTED_BUGS=ON decree-sim
+fi
+sim=${1:-$build/bin/decree-sim}
 seeds_max=${SEEDS_MAX:-3000}
 seconds_max=${SECONDS_MAX:-600}
 missed=0

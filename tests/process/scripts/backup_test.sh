@@ -12,7 +12,7 @@ new() { timeout 90 "$top/deploy/cluster.sh" --data "$work/new" "$@"; }
 decree() { timeout 60 "$DECREE_BIN/decree" "$@"; }
 decreed() { timeout 60 "$DECREE_BIN/decreed" "$@"; }
 trap 'old wipe >/dev/null 2>&1 || true; new wipe >/dev/null 2>&1 || true; rm -rf "$work"' EXIT
-port=$(free_ports 130)
+reserve_ports
 endpoints() { echo "127.0.0.1:$1,127.0.0.1:$(($1 + 1)),127.0.0.1:$(($1 + 2))"; }
 
 expect 0 old up --base-port "$port"

@@ -10,7 +10,7 @@ cluster() { "$top/deploy/cluster.sh" --data "$work/cluster" "$@"; }
 trap 'cluster wipe || true; rm -rf "$work"' EXIT
 decree() { timeout 30 "$DECREE_BIN/decree" "$@"; }
 source "$top/tests/process/scripts/expect.sh"
-port=$(free_ports 110)
+reserve_ports
 
 expect 0 cluster up --base-port "$port"
 says "The cluster is up"
@@ -468,8 +468,7 @@ expect 3 decree status --endpoints "$DECREE_ENDPOINTS,127.0.0.1:1" && says "127.
   says LAG && never_says problem
 expect 0 decree status --json && says '"lag":0' && says '"disk_free_bytes":[1-9]' && says '"problems":\[\]'
 expect 1 decree status --endpoints 127.0.0.1:1 && says "cannot connect"
-expect 124 timeout 1 "$DECREE_BIN/decree" status --watch 300ms &&
-  [ "$(grep -c ENDPOINT "$work/out")" -ge 2 ]
+[ "$(decree status --watch 100ms | grep -c -m 2 ENDPOINT)" -eq 2 ] || fail "status --watch does not repeat"
 expect 2 decree status --watch 0 && says "--watch"
 expect 1 cluster up --nodes 5 && says "holds a cluster of 3 nodes" && says "cluster.sh --data $work/cluster add"
 expect 1 cluster up --base-port 0"$port" && says "allowed is 1 to 65400"

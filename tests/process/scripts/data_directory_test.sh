@@ -9,7 +9,7 @@ work=$(mktemp -d)
 node=
 trap '[ -z "$node" ] || kill -KILL "$node"; rm -rf "$work"' EXIT
 source "$top/tests/process/scripts/expect.sh"
-port=$(free_ports 110)
+reserve_ports
 decreed() { timeout 30 "$bin/decreed" "$@"; }
 init() { decreed init --cluster test --node 1 --member "1=127.0.0.1:$((port + 1)),127.0.0.1:$port" --data "$@"; }
 # Runs a node until it serves, or has ended; then $node is its pid, or its exit code stands in $code.

@@ -14,9 +14,10 @@ expect 2 "$top/bench/distance.sh" --clients && says "needs whole numbers"
 expect 2 "$top/bench/distance.sh" --far && says "is no option"
 expect 0 "$top/bench/distance.sh" --help && says "By default" && never_says pipefail
 
+reserve_ports
 # So far that the speed of this machine does not count.
 expect 0 "$top/bench/distance.sh" --systems decree --round-trip 80 --clients "1 64" --duration 2 \
-  --base-port "$(free_ports 9)"
+  --base-port "$port"
 cat "$work/out"
 awk -F'|' '{ median[$3 + 0] = $5 + 0 } END { exit !(median[64] >= 80 && median[64] <= 1.4 * median[1]) }' "$work/out" ||
   fail "the puts of 64 clients should take one round trip, like those of one"

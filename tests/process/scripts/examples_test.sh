@@ -36,7 +36,7 @@ expect 0 cmake -S "$examples/subdirectory" -B "$work/sub" -DCMAKE_EXPORT_COMPILE
 expect 0 grep '"command".*bank\.cc' "$work/sub/compile_commands.json" && never_says " -[WOgf]" && never_says "-I$top "
 
 # ---- In use ----
-port=$(free_ports 120)
+reserve_ports
 nodes=("127.0.0.1:$port" "127.0.0.1:$((port + 1))" "127.0.0.1:$((port + 2))")
 DECREE_ENDPOINTS=$(IFS=,; echo "${nodes[*]}")
 export DECREE_ENDPOINTS

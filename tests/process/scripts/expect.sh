@@ -6,16 +6,23 @@ shopt -s lastpipe
 
 fail() { echo "FAILED: $*"; exit 1; }
 
-# The first of so many ports on which nobody listens, below those that connections get for themselves.
-free_ports() {
-  local first port
-  while first=$((20000 + RANDOM % 12000)); do
-    for ((port = first; port < first + $1; port++)); do
-      ! (: <"/dev/tcp/127.0.0.1/$port") 2>/dev/null || continue 2
-    done
-    echo "$first"
-    return
+# Sets $port to the first of 200 unused ports below the ephemeral range. A file lock keeps other tests away from them
+# until the script and its children have exited.
+reserve_ports() {
+  local lock file taken
+  for ((port = 20000; port < 32000; port += 200)); do
+    file=/tmp/decree-test-ports-$port.lock
+    [ -e "$file" ] || (umask 022; : >>"$file")
+    exec {lock}<"$file"
+    if flock -n "$lock"; then
+      for ((taken = port; taken < port + 200; taken++)); do
+        ! { : <"/dev/tcp/127.0.0.1/$taken"; } 2>/dev/null || break
+      done
+      [ "$taken" -lt $((port + 200)) ] || return 0
+    fi
+    exec {lock}<&-
   done
+  fail "no block of 200 ports is free between 20000 and 32000"
 }
 
 # expect CODE COMMAND...: its output goes to $work/out and $work/err.

@@ -15,7 +15,7 @@ work=$(mktemp -d)
 cluster() { timeout 60 "$top/deploy/cluster.sh" --data "$work/nodes" "$@"; }
 trap 'cluster down || true; umount "$work"/nodes/n? || true; rm -rf "$work"' EXIT
 source "$top/tests/process/scripts/expect.sh"
-port=$(free_ports 110)
+reserve_ports
 export DECREE_ENDPOINTS="127.0.0.1:$port,127.0.0.1:$((port + 1)),127.0.0.1:$((port + 2))"
 decree() { timeout 30 "$DECREE_BIN/decree" "$@"; }
 

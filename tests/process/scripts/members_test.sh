@@ -11,7 +11,7 @@ cluster() { timeout 60 "$top/deploy/cluster.sh" --data "$work/cluster" "$@"; }
 decree() { timeout 30 "$DECREE_BIN/decree" "$@"; }
 decreed() { timeout 30 "$DECREE_BIN/decreed" "$@"; }
 trap 'cluster wipe >/dev/null 2>&1 || true; rm -rf "$work"' EXIT
-port=$(free_ports 120)
+reserve_ports
 client() { echo "127.0.0.1:$((port + $1 - 1))"; }
 peer() { echo "127.0.0.1:$((port + 100 + $1 - 1))"; }
 

@@ -19,7 +19,7 @@ work=$(mktemp -d)
 pids=()
 trap 'kill -KILL "${pids[@]}" 2>/dev/null || true; rm -rf "$work"' EXIT
 source "$top/tests/process/scripts/expect.sh"
-port=$(free_ports 110)
+reserve_ports
 place() { printf '127.0.0.%d node%d.test\n' 1 1 2 2 "$1" 3 >/etc/hosts; }  # where node 3 is
 serve() {  # NODE ADDRESS
   "$bin/decreed" serve --data "$work/n$1" --listen-client "127.0.0.$2:$port" --listen-peer "127.0.0.$2:$((port + 1))" \

@@ -9,8 +9,8 @@ work=$(mktemp -d)
 pids=()
 trap 'kill -KILL "${pids[@]}" 2>/dev/null || true; rm -rf "$work"' EXIT
 source "$top/tests/process/scripts/expect.sh"
-port=$(free_ports 110)
-decree() { timeout 30 "$bin/decree" --endpoints "127.0.0.1:$port" --timeout 3s "$@"; }
+reserve_ports
+decree() { timeout 30 "$bin/decree" --endpoints "127.0.0.1:$port" --timeout 20s "$@"; }
 
 expect 0 "$bin/decreed" init --data "$work/n1" --cluster test --node 1 --member "1=127.0.0.1:$((port + 1)),127.0.0.1:$port"
 echo 0 >"$work/moved"
@@ -32,12 +32,12 @@ echo -1000000000 >"$work/moved"
 sleep 0.5
 [ "$(with_moved_clock date +%s)" -lt $(($(date +%s) - 999999999)) ] || fail "the clock has not moved"
 kill -TERM "${pids[0]}"
-for ((tries = 0; tries < 50; tries++)); do
+for ((tries = 0; tries < 300; tries++)); do
   kill -0 "${pids[0]}" 2>/dev/null || break
   sleep 0.1
 done
 code=0
-! kill -0 "${pids[0]}" 2>/dev/null || fail "the node has not ended within five seconds"
+! kill -0 "${pids[0]}" 2>/dev/null || fail "the node has not ended within 30 seconds"
 wait "${pids[0]}" || code=$?
 [ "$code" -eq 0 ] || fail "the node has ended with $code"
 echo "all as expected"

@@ -432,6 +432,20 @@ uint32_t ProcessCluster::AwaitLeader(uint32_t not_this) const {
   return leader;
 }
 
+uint32_t ProcessCluster::AwaitLeaderOfAll() const {
+  uint32_t leader = 0;
+  CHECK(WaitFor([&] {
+    leader = AwaitLeader();
+    for (uint32_t node = 1; node <= members_; ++node) {
+      const v1::NodeStatusResponse status = StatusOf(node);
+      if (status.leader() != leader || status.peers_connected() != members_ - 1) return false;
+    }
+    return true;
+  })) << "the nodes do not agree on a leader; the logs are in "
+      << directory_;
+  return leader;
+}
+
 double SecondsSince(std::chrono::steady_clock::time_point start) {
   return std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count();
 }

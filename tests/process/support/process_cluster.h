@@ -115,6 +115,8 @@ class ProcessCluster {
   uint32_t Leader() const;
   // Waits for one other than `not_this`. Stops the test's process if there is none in time.
   uint32_t AwaitLeader(uint32_t not_this = 0) const;
+  // Waits until every node is connected to all others and follows the same leader, so that a fault leaves a quorum.
+  uint32_t AwaitLeaderOfAll() const;
   // What a running node says of itself; stops the test's process if it does not answer.
   v1::NodeStatusResponse StatusOf(uint32_t node) const;
   // Waits until all running nodes have applied the same slots, with equal digests.

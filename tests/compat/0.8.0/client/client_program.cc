@@ -24,8 +24,6 @@
 #include <decree/v1/admin.pb.h>
 #include <decree/v1/kv.pb.h>
 
-#define REQUIRE(...) Require((__VA_ARGS__), #__VA_ARGS__)
-
 namespace {
 
 using namespace std::chrono_literals;
@@ -34,6 +32,8 @@ using decree::Operations;
 using decree::ReadOptions;
 using decree::Subject;
 namespace v1 = decree::v1;
+
+#define REQUIRE(...) Require((__VA_ARGS__), #__VA_ARGS__)
 
 void Require(bool holds, const char* condition) {
   if (holds) return;

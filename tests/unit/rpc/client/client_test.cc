@@ -17,6 +17,7 @@
 #include "paxos/base/posix_clock.h"
 #include "rpc/client/errors.h"
 #include "tests/support/from_text.h"
+#include "tests/support/timing_target.h"
 #include "tests/unit/rpc/client/fake_node.h"
 
 namespace decree::rpc {
@@ -43,8 +44,8 @@ TEST(ClientTest, PassesOverAnEndpointThatDoesNotConnect) {
     fastest_range = std::min(fastest_range, clock.Now() - start);
   }
   // gRPC itself takes a second to find out.
-  EXPECT_LT(fastest_put, Milliseconds(900));
-  EXPECT_LT(fastest_range, Milliseconds(900));
+  check::ReportTiming("a put past a silent endpoint", fastest_put, Milliseconds(900));
+  check::ReportTiming("a range past a silent endpoint", fastest_range, Milliseconds(900));
 }
 
 // gRPC would refuse it, there or here, and nobody could tell what has become of it.

@@ -1,0 +1,12 @@
+function(docs_test name)
+  add_test(NAME docs/${name} COMMAND ${ARGN})
+  set_tests_properties(docs/${name} PROPERTIES LABELS docs TIMEOUT 300)
+endfunction()
+
+set(here ${CMAKE_CURRENT_SOURCE_DIR})
+docs_test(links ${here}/links.py ${PROJECT_SOURCE_DIR})
+docs_test(links_test ${here}/links_test.py)
+docs_test(configuration ${here}/configuration.py $<TARGET_FILE:decreed>)
+foreach(page README.md docs/command-line.md docs/consistency.md)
+  docs_test(commands/${page} ${here}/commands.sh ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR} ${page})
+endforeach()
