@@ -1,7 +1,7 @@
 #pragma once
 // Keeps the process within its memory limit, as a last resort against clients that get around the other limits.
 //
-// Each pool of a node is bounded (README, "What a node holds"), but gRPC also takes memory that it does not count. So
+// Each pool of a node is bounded (docs/limits.md, "Memory"), but gRPC also takes memory that it does not count. So
 // the memory in use is measured. Before it reaches the limit, connections are reset: first those without a request
 // under way, and if that is not enough, all clients'. Clients connect again, and no acknowledged write is lost.
 //
