@@ -75,7 +75,9 @@ target_compile_definitions(decree_warnings INTERFACE
 set(decree_relocatable -fPIC -fno-semantic-interposition)
 # For code outside the request path of the server and the client library. It is not -O0 because the linker keeps one
 # copy of each inline function, and may take the one that hot code calls from here.
-set(decree_cold_code $<$<AND:$<CONFIG:RelWithDebInfo>,$<NOT:$<BOOL:${DECREE_SANITIZE}>>>:-O1>)
+if(NOT DECREE_SANITIZE)
+  set(decree_cold_code $<$<CONFIG:RelWithDebInfo>:-O1>)
+endif()
 
 add_subdirectory(proto)
 add_subdirectory(rpc/client)

@@ -35,7 +35,7 @@ _decree() {
     [[ ${help%%$'\n\n'*} != *' FILE' ]] || words=FILE
   fi
   if [ "$words" = FILE ]; then
-    mapfile -t COMPREPLY < <(compgen -f -- "$word")
+    mapfile -t COMPREPLY < <(compgen -f -- "$word" | sort)
   else
     mapfile -t COMPREPLY < <(compgen -W "$words" -- "$word")
   fi

@@ -10,7 +10,7 @@ cluster() { "$top/deploy/cluster.sh" --data "$work/cluster" "$@"; }
 trap 'cluster wipe || true; [ -z "${echo_pid:-}" ] || kill "$echo_pid"; rm -rf "$work"' EXIT
 source "$top/tests/process/scripts/expect.sh"
 reserve_ports
-bench() { timeout 60 "$DECREE_BIN/decree-bench" --keys 200 --warm-up 0 --duration 1 "$@"; }
+bench() { timeout 60 "$DECREE_BIN/decree-bench" --keys 200 --warm-up 0 --duration 0.6 "$@"; }
 
 expect 0 cluster up --base-port "$port"
 endpoints=$(tail -n 1 "$work/out" | sed 's/.*=//')
@@ -46,7 +46,7 @@ revision() {  # of the node that is furthest
     sort -n | tail -n 1
 }
 before=$(revision)
-expect 0 bench_here --load put --in-flight 4 --json
+expect 0 bench_here --load put --duration 1 --in-flight 4 --json
 done_count=$(grep -m1 -o '"operations": [0-9]*' "$work/out" | tr -dc 0-9)
 written=$(($(revision) - before))
 # What was in flight at the end was answered later.

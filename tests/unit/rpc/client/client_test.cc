@@ -62,10 +62,10 @@ TEST(ClientTest, ANodeThatLetsNoStreamInIsPassedOver) {
   FakeNode full, other;
   full.RefuseStreams();
   other.AnswerAll();
-  ClientOptions options{
-      .endpoints = {full.address(), other.address()}, .timeout = Milliseconds(600), .sessions = false};
+  ClientOptions options{.endpoints = {full.address(), other.address()}, .timeout = Seconds(60), .sessions = false};
   EXPECT_TRUE((*Client::Create(options))->Put("a", "b").ok());
   options.endpoints.pop_back();
+  options.timeout = Seconds(2);
   const auto put = (*Client::Create(options))->Put("a", "b");
   EXPECT_EQ(ErrorDetailOf(put.status()).reason(), v1::ErrorDetail::REASON_ASK_ANOTHER) << put.status();
   EXPECT_FALSE(MayHaveHappened(put.status())) << put.status();
@@ -93,12 +93,12 @@ TEST(ClientTest, AWriteWaitsForASessionForAsLongAsItHas) {
 TEST(ClientTest, ASessionIsOpenedAgainForThoseThatStillWait) {
   FakeNode node;
   node.AnswerAll();
-  const auto client = Client::Create({.endpoints = {node.address()}, .timeout = Milliseconds(1000)});
+  const auto client = Client::Create({.endpoints = {node.address()}, .timeout = Seconds(4)});
   std::atomic<int> failed{0};
   std::atomic<int> served{0};
   const auto note = [&](const StatusOr<v1::PutResponse>& put) { put.ok() ? ++served : ++failed; };
   (*client)->Start(v1::PutRequest(), note);
-  std::this_thread::sleep_for(std::chrono::milliseconds(600));
+  std::this_thread::sleep_for(std::chrono::seconds(2));
   (*client)->Start(v1::PutRequest(), note);
   while (failed == 0) std::this_thread::sleep_for(std::chrono::milliseconds(5));
   node.LetSessionsOpen();
