@@ -4,6 +4,7 @@
 #   jobs.sh [ROOT]     reads proc/ and sys/ below ROOT instead of /
 set -euo pipefail
 
+case ${1:-} in -h | --help) sed -n '1d; /^#/!q; s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; exit ;; esac
 root=${1:-}
 readonly job_bytes=$((2 << 30))
 

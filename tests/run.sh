@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Installs missing packages, builds Decree and runs its tests.
 #
-#   run.sh [CTEST_OPTION...]               the quick tier; for example -L unit, or -R Lease
+#   run.sh [CTEST_OPTION...]               the quick tier; -L unit, for example, selects a label
+#   run.sh -R REGEX                        the tests whose names match, quick or long
 #   run.sh --all                           every part, with a summary
 #   run.sh --part NAME [CTEST_OPTION...]   one part
 #
@@ -84,6 +85,7 @@ case ${1:-} in
   -h | --help) sed -n '1d; /^#/!q; s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" ;;
   --all) [ $# -eq 1 ] || usage_error "--all takes no other options"; run_all ;;
   --part) [ $# -ge 2 ] || usage_error "--part needs a name"; run_part "${@:2}" ;;
+  -R | --tests-regex) run_ctest '.*' "$@" ;;
   "" | -*) run_part quick "$@" ;;
   *) usage_error "\"$1\" is not an option; to run one part, use --part $1" ;;
 esac

@@ -150,6 +150,10 @@ std::string Comparison::LoadTable() const {
     table += StrCat("| ", row.title, " | ", Whole(MedianOf(kEtcd, row.name, &Measured::throughput)), " |");
     for (const std::string& load : {Unary(row.name), std::string(row.name)}) {
       const std::vector<double> ratios = Ratios(load, row.name, &Measured::throughput);
+      if (ratios.empty()) {
+        table += " - | - |";
+        continue;
+      }
       table += StrCat(" ", Whole(MedianOf(kDecree, load, &Measured::throughput)), " | **", Ratio(Median(ratios)),
                       "** (", List(ratios), ") |");
     }
@@ -165,9 +169,10 @@ std::string Comparison::CostTable() const {
       "| --- | --- | --- | --- |\n";
   for (const LoadRow& row : kLoadRows) {
     const auto all = [this, &row](double Measured::*figure, auto format) {
-      return StrCat(format(MedianOf(kEtcd, row.name, figure)), " / ",
-                    format(MedianOf(kDecree, Unary(row.name), figure)), " / ",
-                    format(MedianOf(kDecree, row.name, figure)));
+      const auto one = [&](const char* system, const std::string& load) {
+        return Of(system, load).empty() ? "-" : format(MedianOf(system, load, figure));
+      };
+      return StrCat(one(kEtcd, row.name), " / ", one(kDecree, Unary(row.name)), " / ", one(kDecree, row.name));
     };
     table += StrCat("| ", row.title, " | ", all(&Measured::p50_us, MillisecondsText), " | ",
                     all(&Measured::p99_us, MillisecondsText), " | ", all(&Measured::cpu_us, Whole), " |\n");

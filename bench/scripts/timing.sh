@@ -3,7 +3,7 @@
 #
 #   timing.sh [GTEST_FILTER]
 #
-# The scenarios are tests that call ReportTiming. They run one at a time for about six minutes, on a machine that should
+# The scenarios are tests that call ReportTiming. They run one at a time for about four minutes, on a machine that should
 # be idle. The table shows the measurement closest to each target. The exit code is 1 if a target is missed.
 set -euo pipefail
 
@@ -15,9 +15,9 @@ source "$top/bench/scripts/options.sh"
 need_built cluster_test
 need_built rpc_test
 
-scenarios=('*CutOffLeaderTest.*' 'IsolatedNodeTest.*' 'HandOverTest.AnIdle*' 'LibraryTest.AStopped*' 'LibraryCutTest.*'
-  'BoundsTest.APipeline*' 'SlowDiskTest.Reads*' 'SlowLinkTest.*' '*CatchUpTest.*' 'LineTest.AClientWith*' 'ReturnTest.*'
-  'HostileTest.RangesOfOneClient*' 'HostileTest.SmallAnswers*' 'ClientTest.PassesOverAnEndpoint*')
+scenarios=('*CutOffLeaderTest.*' 'IsolatedNodeTest.*' 'HandOverTest.AnIdle*' 'LibraryCutTest.*'
+  'BoundsTest.APipeline*' 'SlowLinkTest.*' '*CatchUpTest.*' 'LineTest.AClientWith*' 'ReturnTest.*'
+  'ClientTest.PassesOverAnEndpoint*')
 filter=${1:-$(IFS=:; echo "${scenarios[*]}")}
 
 output=$(mktemp)

@@ -21,5 +21,7 @@ add_library(decree_rpc_kv STATIC
   writer.cc
 )
 add_library(decree::rpc_kv ALIAS decree_rpc_kv)
+# This file takes as long as the others together, so keeping it apart halves the rebuild after an edit.
+set_source_files_properties(kv_service.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 target_link_libraries(decree_rpc_kv
   PUBLIC decree::freshness decree::rpc_peer decree_kv decree_proto absl::flat_hash_map)

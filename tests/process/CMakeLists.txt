@@ -56,7 +56,7 @@ set(hostile_tests Hostile* *UnreadCallsTest.* *UntakenCallsTest.* *FloodTest.* *
 set(long_tests
   BoundsTest.AStoppedFollower* CompactionTest.GoesOnAfterARestart ConnectionsTest.*Greet* ConnectionsTest.ThatSay*
   ConnectionsTest.ThatCome* HandOverTest.AnIdle* LibraryTest.AStopped* MembersTest.EachNodeIsReplaced OverloadTest.Bytes*
-  *RollTest.*/5 SlowDiskTest.*Hangs* UpgradeTest.GoesForwardAndBack)
+  *RollTest.*/5 SlowDiskTest.* UpgradeTest.GoesForwardAndBack)
 # Long tests that saturate a link, a disk or the processors, and so need the machine to themselves.
 set(saturating_tests *CatchUpTest.* LineTest.* PausedStreamTest.* SlowLinkTest.* SurgeTest.*)
 list(JOIN hostile_tests : hostile_filter)

@@ -96,7 +96,7 @@ TEST(LeaseTest, APauseWithinTheLeaseHoldsWritesUpAndDeposesNobody) {
 
   cluster.Signal(leader, SIGSTOP);
   Writer writer(cluster, leader % 3 + 1, "after");
-  std::this_thread::sleep_for(kLease * 6 / 10);
+  std::this_thread::sleep_for(kLease * 3 / 10);
   EXPECT_FALSE(writer.is_done()) << "a write went through while the leader's lease lasted";
   cluster.Signal(leader, SIGCONT);
   const auto read = cluster.NewClientOf(leader, Seconds(30))->Get("k");

@@ -99,8 +99,8 @@ TEST_F(LibraryTest, AStoppedNodeHoldsUpNoStaleRead) {
     longest = std::max(longest, SecondsSince(start));
     ASSERT_TRUE(get.ok()) << get.status();
   }
-  // Without hedging, gRPC's keepalive would detect the stopped node after 5 to 10 s.
-  check::ReportTiming("slowest stale read with a stopped node", longest, 4);
+  std::cout << "the longest took " << 1000 * longest << " ms\n";
+  EXPECT_LT(longest, 4) << "gRPC's pings would have found out after 5 to 10 s";
 }
 
 TEST_F(LibraryTest, AStoppedNodeHoldsUpNoCount) {
@@ -112,7 +112,8 @@ TEST_F(LibraryTest, AStoppedNodeHoldsUpNoCount) {
   cluster_.Signal(follower_, SIGSTOP);
   const auto start = std::chrono::steady_clock::now();
   for (int i = 0; i < 6; ++i) ASSERT_TRUE(patient->Count("").ok());
-  check::ReportTiming("six counts with a stopped node", SecondsSince(start), 4);
+  std::cout << "they took " << 1000 * SecondsSince(start) << " ms\n";
+  EXPECT_LT(SecondsSince(start), 4) << "gRPC's pings would have found out after 5 to 10 s";
 }
 
 class LibraryCutTest : public LibraryTest {

@@ -10,7 +10,6 @@
 #include <gtest/gtest.h>
 
 #include "tests/process/support/process_cluster.h"
-#include "tests/support/timing_target.h"
 
 namespace decree::process {
 namespace {
@@ -57,7 +56,7 @@ TEST(SlowDiskTest, ReadsUnderTheLeaseDoNotWaitForIt) {
   constexpr int kReads = 100;
   const auto started = steady_clock::now();
   for (int i = 0; i < kReads; ++i) ASSERT_EQ(reader->Get("k")->kv().value(), "v");
-  check::ReportTiming("100 reads while syncs take 200 ms", steady_clock::now() - started, kReads * kDelay / 4);
+  EXPECT_LT(steady_clock::now() - started, kReads * kDelay / 4);
   EXPECT_EQ(cluster.Leader(), leader);
   const v1::NodeStatusResponse status = cluster.StatusOf(leader);
   ASSERT_GT(status.slow_work_size(), 0);

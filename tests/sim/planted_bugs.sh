@@ -3,6 +3,7 @@
 # simulator finds each. Without a path it builds the simulator with -DDECREE_PLANTED_BUGS=ON, in build-planted.
 set -euo pipefail
 
+case ${1:-} in -h | --help) sed -n '1d; /^#/!q; s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; exit ;; esac
 if [ $# -eq 0 ]; then
   top=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
   build=${BUILD_DIR:-$top/build}-planted
@@ -14,7 +15,9 @@ seeds_max=${SEEDS_MAX:-3000}
 seconds_max=${SECONDS_MAX:-600}
 missed=0
 
-for bug in $("$sim" --plant list); do
+bugs=$("$sim" --plant list)
+[ -n "$bugs" ] || { echo "planted_bugs.sh: $sim lists no bugs; is it decree-sim?" >&2; exit 1; }
+for bug in $bugs; do
   found=
   # 3 nodes find most; flexible quorums and longer chains of leaders need 5, quorums that differ in more 7.
   for nodes in 3 5 7; do

@@ -18,7 +18,6 @@
 
 #include "tests/process/support/process_cluster.h"
 #include "tests/process/support/raw_pipeline.h"
-#include "tests/support/timing_target.h"
 
 namespace decree::process {
 
@@ -104,7 +103,7 @@ class HostileTest : public testing::Test {
       ASSERT_TRUE(put.ok()) << put.status();
       const auto get = other_->Get("small");
       ASSERT_TRUE(get.ok()) << get.status();
-      check::ReportTiming("a put and a get beside a hostile client", SecondsSince(start), 8);
+      EXPECT_LT(std::chrono::steady_clock::now() - start, std::chrono::seconds(8));
     }
   }
 

@@ -25,7 +25,6 @@
 #include "tests/process/hostile/untaken_answers.h"
 #include "tests/process/support/process_cluster.h"
 #include "tests/process/support/raw_pipeline.h"
-#include "tests/support/timing_target.h"
 
 namespace decree::process {
 namespace {
@@ -195,7 +194,7 @@ TEST_F(HostileTest, RangesOfOneClientDelayThoseOfOthersLittle) {
   std::sort(waits.begin(), waits.end());
   std::cout << "others waited for " << ToMilliseconds(waits.front()) << " to " << ToMilliseconds(waits.back())
             << " ms, and one of the many takes " << ToMilliseconds(alone) << " ms\n";
-  check::ReportTiming("a range behind 1,000 of another client", waits[waits.size() / 2], 50 * alone);
+  EXPECT_LT(waits[waits.size() / 2], 50 * alone) << "behind a thousand";
 }
 
 // Once gRPC's quota was full, it would end anybody's calls, and refuse new connections.

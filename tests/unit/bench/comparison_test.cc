@@ -75,6 +75,8 @@ TEST_F(ComparisonTest, PairsTheRoundsThatBothHave) {
   EXPECT_THAT(text, HasSubstr("etcd 3.4.23"));
   EXPECT_THAT(text, HasSubstr("| put, 64 in flight | 75 | 150 | **1.50** (1.50) | 300 | **4.00** (3.00, 5.00) |"));
   EXPECT_THAT(text, HasSubstr("| 2000 / 2000 / 2000 |"));
+  EXPECT_THAT(text, HasSubstr("| put, 1 in flight | - / - / - |")) << "was not measured";
+  EXPECT_THAT(text, Not(HasSubstr("**0.00**")));
   EXPECT_THAT(text, HasSubstr("does nothing: 600 per second"));
   EXPECT_THAT(text, Not(HasSubstr("million")));
 }

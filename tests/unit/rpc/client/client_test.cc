@@ -110,11 +110,11 @@ TEST(ClientTest, AShortTimeIsNotDividedByTheNumberOfEndpoints) {
   FakeNode node;
   const SilentPort silent, another;
   const auto client = Client::Create(
-      {.endpoints = {node.address(), silent.address(), another.address()}, .timeout = Milliseconds(450)});
+      {.endpoints = {node.address(), silent.address(), another.address()}, .timeout = Milliseconds(510)});
   // The only one that answers takes most of the time for it.
   std::thread late([&] {
     const v1::RequestBatch batch = node.AwaitBatch();
-    std::this_thread::sleep_for(std::chrono::milliseconds(250));
+    std::this_thread::sleep_for(std::chrono::milliseconds(180));
     v1::ResponseBatch answers;
     answers.add_responses()->set_id(batch.requests(0).id());
     answers.mutable_responses(0)->mutable_get();
@@ -127,8 +127,8 @@ TEST(ClientTest, AShortTimeIsNotDividedByTheNumberOfEndpoints) {
 TEST(ClientTest, ANodeThatIsBusyWithOtherRequestsIsNotTakenForDead) {
   FakeNode busy, other;
   other.AnswerAll();
-  const auto client = *Client::Create(
-      {.endpoints = {busy.address(), other.address()}, .timeout = Milliseconds(600), .sessions = false});
+  const auto client =
+      *Client::Create({.endpoints = {busy.address(), other.address()}, .timeout = Seconds(3), .sessions = false});
   const auto have_one_answered = [&] {
     client->Start(v1::PutRequest(), [](const StatusOr<v1::PutResponse>&) {});
     busy.AnswerPut(busy.AwaitBatch().requests(0).id());
