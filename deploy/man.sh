@@ -4,6 +4,7 @@
 #   man.sh DIRECTORY-OF-THE-PROGRAMS DIRECTORY-OF-THE-PAGES
 set -euo pipefail
 
+[ $# -eq 2 ] || { sed -n '1d; /^#/!q; s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2; exit 2; }
 programs=$1
 pages=$2
 mkdir -p "$pages"
