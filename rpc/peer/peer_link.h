@@ -20,6 +20,7 @@
 
 #include <grpcpp/client_context.h>
 #include <grpcpp/generic/generic_stub.h>
+#include <grpcpp/impl/codegen/proto_utils.h>
 
 #include "decree/v1/peer.pb.h"
 #include "paxos/core/protocol/membership.h"

@@ -96,6 +96,10 @@ void TcpProxy::Run() {
     const double rate = static_cast<double>(rate_);
     allowance_ = std::min(allowance_ + elapsed * rate, kBurstSeconds * rate);
     Accept();
+    if (identifies_ && std::ranges::count_if(connections_, [this](Connection& it) { return !Identify(it); }) == 0) {
+      identifies_ = false;
+      identifies_.notify_all();
+    }
     TakeIn();
     LetOut();
     for (Connection& connection : connections_) {
@@ -165,17 +169,24 @@ void TcpProxy::Accept() {
   }
 }
 
-bool TcpProxy::MayPass(Connection& connection, uint64_t held) {
-  if (held == 0) return true;
-  if (connection.is_over) return false;
-  if (!connection.whose) {
-    if (!connection.answer.valid()) connection.answer = std::async(std::launch::async, whose_, connection.ports);
-    if (!IsThere(connection.answer)) return false;
-    connection.whose = connection.answer.get();
-  }
+void TcpProxy::IdentifyConnections() {
+  identifies_ = true;
+  identifies_.wait(true);
+}
+
+bool TcpProxy::Identify(Connection& connection) {
+  if (connection.is_over || connection.whose) return true;
+  if (!connection.answer.valid()) connection.answer = std::async(std::launch::async, whose_, connection.ports);
+  if (!IsThere(connection.answer)) return false;
+  connection.whose = connection.answer.get();
   // Nobody can say any more who it was that has gone; what it sent is lost.
   if (!connection.whose) connection.is_over = true;
-  return connection.whose && (held >> *connection.whose & 1) == 0;
+  return true;
+}
+
+bool TcpProxy::MayPass(Connection& connection, uint64_t held) {
+  if (held == 0) return true;
+  return Identify(connection) && !connection.is_over && (held >> *connection.whose & 1) == 0;
 }
 
 void TcpProxy::TakeIn() {

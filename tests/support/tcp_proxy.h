@@ -45,6 +45,9 @@ class TcpProxy {
   // Whether what these send towards the target is held up, and what comes back to them. Sets of bits.
   void HoldFrom(uint64_t these) { held_from_ = these; }
   void HoldTo(uint64_t these) { held_to_ = these; }
+  // Returns once `whose` has identified every open connection. A cut holds all unidentified connections, so call this
+  // first if the other links must not stall.
+  void IdentifyConnections();
   // Bytes that have gone towards the target.
   uint64_t passed() const { return passed_; }
 
@@ -60,6 +63,8 @@ class TcpProxy {
   bool MayTakeIn(Connection& connection) { return MayPass(connection, held_from_); }
   bool MayPassBack(Connection& connection) { return MayPass(connection, held_to_); }
   bool MayPass(Connection& connection, uint64_t held);
+  // Does not block. True once the owner is known, or the connection is over.
+  bool Identify(Connection& connection);
   static bool PassBack(Connection& connection);
 
   const Whose whose_;
@@ -68,6 +73,7 @@ class TcpProxy {
   std::atomic<uint16_t> target_port_{0};
   std::atomic<uint64_t> rate_{0};
   std::atomic<uint64_t> passed_{0};
+  std::atomic<bool> identifies_{false};
   std::atomic<bool> stops_{false};
   int listener_ = -1;
   uint16_t port_ = 0;

@@ -89,6 +89,23 @@ TEST_F(TcpProxyTest, AsksWhoItIsOnlyWhereALinkIsCut) {
   EXPECT_EQ(asked, 1);
 }
 
+TEST_F(TcpProxyTest, IdentifiesConnectionsAheadOfACut) {
+  std::atomic<int> asked{0};
+  TcpProxy proxy([&](const Ports&) {
+    ++asked;
+    return 1;
+  });
+  proxy.LeadTo(port_);
+  const Socket near(Connect(proxy));
+  const Socket far(Accept());
+  proxy.IdentifyConnections();
+  EXPECT_EQ(asked, 1);
+  proxy.HoldFrom(1 << 2);
+  near.Send("a");
+  EXPECT_EQ(far.Receive(), "a");
+  EXPECT_EQ(asked, 1);
+}
+
 TEST_F(TcpProxyTest, AnAnswerThatTakesLongHoldsUpNoOtherConnection) {
   std::promise<void> asked;
   std::promise<void> release;

@@ -10,6 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
@@ -319,6 +320,13 @@ void ProcessCluster::SetWallClock(uint32_t node, std::chrono::seconds ahead) con
 
 void ProcessCluster::Cut(uint32_t from, uint32_t to) {
   CHECK(arguments_.has_proxies);
+  // Only before the first cut: the further cuts of one fault must follow without a pause.
+  if (std::ranges::none_of(nodes_, &Node::cut_from)) {
+    for (uint32_t id = 1; id <= members_; ++id) {
+      nodes_[id - 1].client_proxy->IdentifyConnections();
+      nodes_[id - 1].peer_proxy->IdentifyConnections();
+    }
+  }
   nodes_[to - 1].cut_from |= uint64_t{1} << from;
   ApplyCuts();
 }
