@@ -33,6 +33,7 @@ forward deploy/quickstart.sh
 forward tests/run.sh --help  # This script is part of that run.
 [ "$page" = README.md ] || PATH=$DECREE_BIN:$PATH  # The other pages assume the README's first steps.
 
+# shellcheck disable=SC2016  # sed writes these variables into the generated script.
 awk '/^```/ { is_shell = $0 == "```sh"; next } is_shell' "$top/$page" |
   sed -E -e 's/^(.*[^ ]) +# exits with ([0-9]+).*$/code=0; \1 || code=$?; [ $code = \2 ]/' \
          -e "s/^(.*[^ ]) +# prints (.*)\$/output=\$(\\1); [ \"\$output\" = '\\2' ]/" >"$work/commands"
