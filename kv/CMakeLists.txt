@@ -11,6 +11,7 @@ add_library(decree_kv STATIC
   history/key_history.cc
   history/range_scan.cc
   history/removed_parts.cc
+  history/revision_jumps.cc
   history/revision_times.cc
   keys/key_codec.cc
   keys/key_index.cc
@@ -19,6 +20,7 @@ add_library(decree_kv STATIC
   keys/overlay.cc
   keys/record_cache.cc
   keys/stored_heads.cc
+  legacy_store.cc
   operations/comparison.cc
   operations/draft.cc
   operations/key_operations.cc
@@ -29,6 +31,7 @@ add_library(decree_kv STATIC
   received_state.cc
   result.cc
   sessions/answer_block.cc
+  sessions/legacy_sessions.cc
   sessions/session_owners.cc
   sessions/sessions.cc
   snapshot/record_check.cc

@@ -1,6 +1,7 @@
 #include "kv/command.h"
 
 #include "kv/key_range.h"
+#include "kv/sessions/legacy_sessions.h"
 #include "kv/sessions/sessions.h"
 #include "kv/transaction_check.h"
 #include "kv/transaction_shape.h"
@@ -12,6 +13,7 @@ namespace {
 constexpr uint64_t kHashSeed = 0x72657175657374;  // "request"
 
 bool IsWellFormed(const v1::OpenSessionOperation& open) {
+  if (legacy::IsLegacyOpen(open)) return true;
   const size_t owner_bytes = open.owner().size();
   return owner_bytes > 0 && owner_bytes <= kOwnerBytesMax && FromWire(open.limits()).has_value();
 }
@@ -115,6 +117,7 @@ Status CheckCommand(const v1::Command& command) {
     case v1::Command::kCloseSession:
     case v1::Command::kSettle:
     case v1::Command::kCompact:
+    case v1::Command::kJump:
       return OkStatus();
     case v1::Command::kGet:
     case v1::Command::kRange:
@@ -134,6 +137,7 @@ bool IsWellFormed(const v1::Command& command) {
     case v1::Command::kOpenSession:
       return !in_session && IsWellFormed(command.open_session());
     case v1::Command::kCompact:
+    case v1::Command::kJump:
       return !in_session;
     case v1::Command::kCloseSession:
       return in_session;
@@ -157,6 +161,7 @@ bool DoesSomethingToKeys(const v1::Command& command) {
     case v1::Command::kCloseSession:
     case v1::Command::kSettle:
     case v1::Command::kCompact:
+    case v1::Command::kJump:
     case v1::Command::OPERATION_NOT_SET:
       return false;
     default:

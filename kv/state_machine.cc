@@ -9,6 +9,7 @@
 #include "kv/received_state.h"
 #include "kv/result.h"
 #include "kv/sessions/answer_block.h"
+#include "kv/sessions/legacy_sessions.h"
 #include "kv/snapshot/state_reader.h"
 #include "paxos/base/rare_case.h"
 
@@ -118,7 +119,8 @@ Status StateMachine::GiveUp(uint64_t bytes) {
 
 StateMachine::StateMachine(StoreHome& home, std::shared_ptr<Store> store, std::string owner,
                            const MemoryOptions& memory, const State& state, std::string configuration,
-                           RevisionTimes times, std::shared_ptr<Compaction> compaction, Sessions sessions)
+                           RevisionTimes times, RevisionJumps jumps, std::shared_ptr<Compaction> compaction,
+                           Sessions sessions)
     : home_(&home),
       store_(std::move(store)),
       owner_(std::move(owner)),
@@ -127,6 +129,7 @@ StateMachine::StateMachine(StoreHome& home, std::shared_ptr<Store> store, std::s
       state_(state),
       configuration_(std::move(configuration)),
       times_(std::move(times)),
+      jumps_(std::move(jumps)),
       compaction_(std::move(compaction)),
       sessions_(std::move(sessions)),
       writes_(std::make_unique<StagedWrites>(*store_)),
@@ -151,11 +154,13 @@ StatusOr<std::unique_ptr<StateMachine>> StateMachine::Open(StoreHome& home, std:
   ASSIGN_OR_RETURN(const State state, DecodeState(*bytes));
   ASSIGN_OR_RETURN(RevisionTimes times,
                    RevisionTimes::Decode(store.Get(MetaKey(Meta::kRevisionTimes)).value_or(std::string())));
+  ASSIGN_OR_RETURN(RevisionJumps jumps,
+                   RevisionJumps::Decode(store.Get(MetaKey(Meta::kRevisionJumps)).value_or(std::string())));
   ASSIGN_OR_RETURN(std::shared_ptr<Compaction> compaction, Compaction::Load(opened, state.oldest));
   ASSIGN_OR_RETURN(Sessions sessions, Sessions::Load(store));
   return std::unique_ptr<StateMachine>(new StateMachine(
       home, std::move(opened), owner, memory, state, store.Get(MetaKey(Meta::kConfiguration)).value_or(std::string()),
-      std::move(times), std::move(compaction), std::move(sessions)));
+      std::move(times), std::move(jumps), std::move(compaction), std::move(sessions)));
 }
 
 // ---- Applying ----
@@ -270,6 +275,8 @@ v1::CommandResult StateMachine::Execute(std::string_view bytes, const Position& 
     CloseSession(*command, overlay, result);
   } else if (command->has_compact()) {
     Compact(command->compact(), result);
+  } else if (command->has_jump()) {
+    Jump(command->jump(), overlay, result);
   } else if (command->session() != 0) {
     ExecuteInSession(*command, overlay, result);
   } else {
@@ -310,6 +317,13 @@ void StateMachine::Compact(const v1::CompactOperation& compact, v1::CommandResul
   result.set_oldest_revision(state_.oldest);
 }
 
+void StateMachine::Jump(const v1::JumpOperation& jump, Overlay& overlay, v1::CommandResult& result) {
+  if (jumps_.HasJumpedIn(state_.epoch)) return;
+  state_.revision = jumps_.Jump(state_.epoch, state_.revision, jump.clock_us());
+  overlay.PutMeta(Meta::kRevisionJumps, jumps_.Encode());
+  result.set_changed(true);
+}
+
 // ---- Sessions ----
 
 void StateMachine::OpenSession(const v1::Command& command, const Position& position, Overlay& overlay,
@@ -339,9 +353,7 @@ void StateMachine::ExecuteInSession(v1::Command& command, Overlay& overlay, v1::
   switch (verdict) {
     case Sessions::Verdict::kNew:
       if (command.has_settle()) return Settle(command, overlay, result);
-      ExecuteOnKeys(command, overlay, result);
-      Stamp(result);
-      return sessions_.Keep(request, result.SerializeAsString(), overlay);
+      return ExecuteAndKeep(request, command, overlay, result);
     case Sessions::Verdict::kRepeated:
       CHECK(result.ParseFromString(answer)) << "an answer of our own making";
       return;
@@ -359,6 +371,15 @@ void StateMachine::ExecuteInSession(v1::Command& command, Overlay& overlay, v1::
       if (command.has_settle()) return Settle(command, overlay, result);
       return result.set_refusal(v1::CommandResult::REFUSAL_SETTLED);
   }
+}
+
+void StateMachine::ExecuteAndKeep(const SessionRequest& request, v1::Command& command, Overlay& overlay,
+                                  v1::CommandResult& result) {
+  const size_t previous_bytes = sessions_.IsLegacy(request.session) ? legacy::PreviousBytes(command, overlay) : 0;
+  ExecuteOnKeys(command, overlay, result);
+  Stamp(result);
+  if (previous_bytes > 0) legacy::NoteBytes(previous_bytes, result);
+  sessions_.Keep(request, result.SerializeAsString(), overlay);
 }
 
 void StateMachine::Settle(const v1::Command& command, Overlay& overlay, v1::CommandResult& result) {

@@ -23,6 +23,7 @@
 #include "decree/v1/log.pb.h"
 #include "kv/command.h"
 #include "kv/history/compaction.h"
+#include "kv/history/revision_jumps.h"
 #include "kv/history/revision_times.h"
 #include "kv/keys/key_record.h"
 #include "kv/keys/newest_records.h"
@@ -90,6 +91,7 @@ class StateMachine final : public paxos::StateMachine {
   uint64_t SizeBytes() const { return store_->SizeBytes(); }
   // The newest revision of those known that was made at this log time or before; 0 if there is none.
   uint64_t RevisionAt(paxos::LogTime time) const;
+  const RevisionJumps& jumps() const { return jumps_; }
 
   // ---- Removing what compactions have let go of (history/compaction.h), and states that were replaced ----
 
@@ -110,7 +112,7 @@ class StateMachine final : public paxos::StateMachine {
   static StatusOr<std::unique_ptr<StateMachine>> Open(StoreHome& home, std::shared_ptr<Store> store,
                                                       const std::string& owner, const MemoryOptions& memory);
   StateMachine(StoreHome& home, std::shared_ptr<Store> store, std::string owner, const MemoryOptions& memory,
-               const State& state, std::string configuration, RevisionTimes times,
+               const State& state, std::string configuration, RevisionTimes times, RevisionJumps jumps,
                std::shared_ptr<Compaction> compaction, Sessions sessions);
   // With all that it has.
   StateMachine(StateMachine&&) = default;
@@ -122,8 +124,11 @@ class StateMachine final : public paxos::StateMachine {
   bool IsInMemory(const Lookup& lookup);
   v1::CommandResult Execute(std::string_view bytes, const Position& position, Overlay& overlay);
   void ExecuteInSession(v1::Command& command, Overlay& overlay, v1::CommandResult& result);
+  // Executes a request that is new in its session, and keeps its result.
+  void ExecuteAndKeep(const SessionRequest& request, v1::Command& command, Overlay& overlay, v1::CommandResult& result);
   void OpenSession(const v1::Command& command, const Position& position, Overlay& overlay, v1::CommandResult& result);
   void Compact(const v1::CompactOperation& compact, v1::CommandResult& result);
+  void Jump(const v1::JumpOperation& jump, Overlay& overlay, v1::CommandResult& result);
   void CloseSession(const v1::Command& command, Overlay& overlay, v1::CommandResult& result);
   void Settle(const v1::Command& command, Overlay& overlay, v1::CommandResult& result);
   // Carries out an operation on keys.
@@ -143,6 +148,7 @@ class StateMachine final : public paxos::StateMachine {
   State state_;
   std::string configuration_;
   RevisionTimes times_;
+  RevisionJumps jumps_;
   std::shared_ptr<Compaction> compaction_;
   Sessions sessions_;
   std::unique_ptr<StagedWrites> writes_;

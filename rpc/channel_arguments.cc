@@ -10,7 +10,6 @@
 namespace decree::rpc {
 namespace {
 
-constexpr int kConnectTimeoutMs = 1000;
 // How long an address counts that was found for a name. A node may come back elsewhere under its old name.
 constexpr int kNamesKeptMs = 1000;
 
@@ -25,17 +24,15 @@ struct Pace {
 constexpr Pace kClientPace{100, 500, 5000, 5000};
 constexpr Pace kNodePace{50, 250, 2000, 2000};
 constexpr Pace kServerPace{0, 0, 30'000, 10'000};
-// More frequent pings count as abuse. Well below the intervals above, so that ours never do.
-constexpr int kPingLeastMs = 200;
-static_assert(kPingLeastMs < std::min(kClientPace.ping_every_ms, kNodePace.ping_every_ms));
 
-grpc::ChannelArguments ArgumentsFor(const Pace& pace) {
+grpc::ChannelArguments ArgumentsFor(const Pace& pace, Duration connect_timeout) {
+  const auto connect_timeout_ms = static_cast<int>(ToMilliseconds(connect_timeout));
   grpc::ChannelArguments arguments;
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, pace.reconnect_min_ms);
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, pace.reconnect_max_ms);
-  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, kConnectTimeoutMs);
+  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, connect_timeout_ms);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, pace.ping_every_ms);
-  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, pace.ping_timeout_ms);
+  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, std::max(pace.ping_timeout_ms, connect_timeout_ms));
   arguments.SetInt(GRPC_ARG_DNS_MIN_TIME_BETWEEN_RESOLUTIONS_MS, kNamesKeptMs);
   arguments.SetMaxReceiveMessageSize(kMessageBytesMax);
   arguments.SetMaxSendMessageSize(kMessageBytesMax);
@@ -57,12 +54,14 @@ std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address, const grp
 
 }  // namespace
 
-std::shared_ptr<grpc::Channel> MakeClientChannel(const std::string& address) {
-  return MakeChannel(address, ArgumentsFor(kClientPace));
+Duration ConnectTimeout(Duration wanted) { return std::clamp<Duration>(wanted, Seconds(1), Seconds(10)); }
+
+std::shared_ptr<grpc::Channel> MakeClientChannel(const std::string& address, Duration connect_timeout) {
+  return MakeChannel(address, ArgumentsFor(kClientPace, connect_timeout));
 }
 
-std::shared_ptr<grpc::Channel> MakeNodeChannel(const std::string& address) {
-  grpc::ChannelArguments arguments = ArgumentsFor(kNodePace);
+std::shared_ptr<grpc::Channel> MakeNodeChannel(const std::string& address, Duration connect_timeout) {
+  grpc::ChannelArguments arguments = ArgumentsFor(kNodePace, connect_timeout);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
   return MakeChannel(address, arguments);
@@ -74,7 +73,7 @@ void SetServerArguments(grpc::ServerBuilder& builder) {
   // gRPC's statistics and deadlines for each call: nobody reads the former, and we keep the latter ourselves.
   builder.AddChannelArgument(GRPC_ARG_ENABLE_CHANNELZ, 0);
   builder.AddChannelArgument(GRPC_ARG_ENABLE_DEADLINE_CHECKS, 0);
-  builder.AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, kPingLeastMs);
+  // 0 means no limit: clients may ping as often as they like.
   builder.AddChannelArgument(GRPC_ARG_HTTP2_MAX_PING_STRIKES, 0);
   builder.AddChannelArgument(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
   builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);

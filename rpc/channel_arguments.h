@@ -6,6 +6,8 @@
 #include <memory>
 #include <string>
 
+#include "paxos/base/time.h"
+
 namespace grpc {
 class Channel;
 class ServerBuilder;
@@ -22,11 +24,15 @@ inline constexpr size_t kClientMessageBytesMax = 4 << 20;
 // Channels connect when first used, and again whenever necessary. Each has a connection of its own, even if several
 // lead to the same node.
 
+// The time limit for a connection attempt, which takes two round trips: `wanted`, but from 1 to 10 seconds.
+Duration ConnectTimeout(Duration wanted = Duration::zero());
+
 // A channel from a client to a node.
-std::shared_ptr<grpc::Channel> MakeClientChannel(const std::string& address);
+std::shared_ptr<grpc::Channel> MakeClientChannel(const std::string& address,
+                                                 Duration connect_timeout = ConnectTimeout());
 // A channel from node to node. It reconnects within a fraction of an election timeout (gRPC's own back-off would reach
 // two minutes), and notices soon that a connection has silently died.
-std::shared_ptr<grpc::Channel> MakeNodeChannel(const std::string& address);
+std::shared_ptr<grpc::Channel> MakeNodeChannel(const std::string& address, Duration connect_timeout = ConnectTimeout());
 
 // The server's side: accepts the pings of the above channels, and refuses to share its port with another process.
 void SetServerArguments(grpc::ServerBuilder& builder);

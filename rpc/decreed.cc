@@ -76,9 +76,8 @@ int Join(const CommandLine& line) {
 
 int Rebuild(const CommandLine& line) {
   paxos::PosixFileSystem files;
-  const auto find_state = [&line](const paxos::LogIdentity& self, paxos::Slot slot) {
-    return FindStateOfOthers(self, slot, line.endpoints);
-  };
+  const auto find_state = [&line](const paxos::LogIdentity& self, const paxos::Configuration& members,
+                                  paxos::Slot slot) { return FindStateOfOthers(self, members, slot, line.endpoints); };
   return End(RebuildStore(line.server, files, find_state));
 }
 

@@ -89,6 +89,11 @@ std::string AddressProblem(std::string_view text) {
   return StrCat(quoted, " is no address; it is HOST:PORT, with a port from 1 to 65535");
 }
 
+bool HasHostName(std::string_view text) {
+  const std::string host = ParseHostPort(text).value_or(HostPort()).host;
+  return !CanonicalIp(AF_INET, host).has_value() && !CanonicalIp(AF_INET6, host).has_value();
+}
+
 std::string CanonicalAddress(std::string_view text) {
   const HostPort address = ParseHostPort(text).value_or(HostPort());
   if (const auto ip = CanonicalIp(AF_INET6, address.host)) return StrCat("[", *ip, "]:", address.port);

@@ -20,6 +20,9 @@ std::optional<HostPort> ParseHostPort(std::string_view text);
 // Why nobody can call this address, and how to write it; empty if it names a host and a port.
 std::string AddressProblem(std::string_view text);
 
+// Whether the host is a name that must be resolved, and not an IP address.
+bool HasHostName(std::string_view text);
+
 // One way to write an address: the same for all texts that name the same host, as far as that shows without looking it
 // up, and port. `text` has no problem.
 std::string CanonicalAddress(std::string_view text);

@@ -14,7 +14,10 @@
 #include "paxos/base/end_process.h"
 #include "rpc/channel_arguments.h"
 #include "rpc/directory/data_directory.h"
+#include "rpc/directory/file_system_kind.h"
+#include "rpc/directory/legacy_upgrade.h"
 #include "rpc/loop/held_writes.h"
+#include "rpc/peer/address_probe.h"
 
 namespace decree::rpc {
 namespace {
@@ -55,6 +58,24 @@ Admission::Limits ForwardedLimits(size_t others, size_t command_bytes_max) {
           .bytes_max = others * bytes + bytes / 2};
 }
 
+// An election takes two round trips, like a connection, so its timeout shows how long the operator expects them to be.
+PeerLinkOptions LinkOptions(const ServerOptions& options) {
+  return {.patience = ConnectTimeout(2 * options.core.election_timeout_min)};
+}
+
+// This node as the newest configuration has it that the node itself or another member knows.
+paxos::Member FindSelf(const ServerOptions& options, const paxos::SegmentLog& log, paxos::KnownMembers known) {
+  const paxos::LogIdentity& identity = log.identity();
+  if (const auto& kept = log.recovered().members; kept.has_value() && kept->slot > known.slot) known = *kept;
+  // One that was removed goes on where it was, until the others can do without it.
+  const paxos::Member* self = known.configuration.Find(identity.node);
+  if (self == nullptr) self = identity.first_known().Find(identity.node);
+  CHECK(self != nullptr) << "the directory's configuration does not name its node";
+  if (!options.listen_client.empty() && !options.listen_peer.empty()) return *self;
+  const PeerIdentity own = MakePeerIdentity(identity, paxos::Life(RandomNumber()), "", options.core.speaks.number);
+  return ProbeOwnAddresses(own, *self, known.configuration, known.slot, LinkOptions(options).patience);
+}
+
 }  // namespace
 
 struct Server::Recovered {
@@ -75,6 +96,8 @@ StatusOr<std::unique_ptr<Server>> Server::Start(const ServerOptions& options, co
   if (const StatusOr<uint64_t> free = recovered->files.FreeBytes(options.data); free.ok()) {
     Ballast(options.data).Adjust(*free, false);
   }
+  WarnOfCopyOnWrite(options.data);
+  RETURN_IF_ERROR(UpgradeLegacyDirectory(options, recovered->files, on_progress));
   ASSIGN_OR_RETURN(recovered->log, OpenDataDirectory(options, recovered->files, on_progress));
   ASSIGN_OR_RETURN(recovered->home, kv::StoreHome::Open(recovered->files, StorePath(options.data), store_options));
   const paxos::LogIdentity& identity = recovered->log->identity();
@@ -82,12 +105,10 @@ StatusOr<std::unique_ptr<Server>> Server::Start(const ServerOptions& options, co
                    kv::StateMachine::Open(*recovered->home, paxos::EncodeOwner(identity), options.memory));
   ASSIGN_OR_RETURN(const paxos::Configuration members,
                    paxos::CurrentConfiguration(*recovered->log, *recovered->machine));
-  // One that was removed goes on where it was, until the others can do without it.
-  const paxos::Member* self = members.Find(identity.node);
-  if (self == nullptr) self = identity.first_known().Find(identity.node);
-  CHECK(self != nullptr) << "the directory's configuration does not name its node";
+  const paxos::Member self =
+      FindSelf(options, *recovered->log, {.slot = recovered->machine->applied(), .configuration = members});
   std::unique_ptr<Server> server(
-      new Server(options, files, std::move(recovered), *self, std::max<size_t>(members.members.size() - 1, 2)));
+      new Server(options, files, std::move(recovered), self, std::max<size_t>(members.members.size() - 1, 2)));
   RETURN_IF_ERROR(server->TakePorts());
   RETURN_IF_ERROR(server->StartNode(on_progress));
   server->OpenServices();
@@ -123,8 +144,8 @@ Server::Server(const ServerOptions& options, const FileShares& files, std::uniqu
                   .reads = PacedReads::Pace::kByThePiece,
                   .message_bytes_max = kMessageBytesMax}),
       peers_in_(loop_, own_, peer_answers_),
-      peers_out_(loop_, own_, PeerLinkOptions()),
-      forwarder_(loop_, own_, PeerLinkOptions()),
+      peers_out_(loop_, own_, LinkOptions(options)),
+      forwarder_(loop_, own_, LinkOptions(options)),
       admission_(loop_, options.AdmissionLimits()),
       forwarded_(loop_, ForwardedLimits(others, options.core.command_bytes_max)),
       background_(loop_),
@@ -155,8 +176,8 @@ Status Server::Bind(Port& port, const std::string& given) {
   return Status(
       bound.code(),
       StrCat(std::string(bound.message()),
-             ". If this node has moved, tell the members with `decree member update-address`, and start it once "
-             "with its new addresses as --listen-client and --listen-peer"));
+             ". If this node has moved, run `decree member update-address` and start it again. If no other member "
+             "is running, give its new addresses as --listen-client and --listen-peer"));
 }
 
 Status Server::TakePorts() {
@@ -181,7 +202,8 @@ void Server::OpenServices() {
   kv_ = std::make_unique<KvService>(
       loop_, methods, *node_, *recovered_->machine, forwarder_,
       KvService::Bounds{
-          .admission = admission_, .forwarded = forwarded_, .answers = answers_, .queue_delay = options_.queue_delay});
+          .admission = admission_, .forwarded = forwarded_, .answers = answers_, .queue_delay = options_.queue_delay},
+      RestoreJump::IsRequiredBy(recovered_->log->identity().founding));
   auto_compaction_ = std::make_unique<AutoCompaction>(loop_, *node_, *recovered_->machine, options_.history);
   status_ = std::make_unique<NodeStatusReport>(
       NodeStatusReport::Sources{.clock = clock_,
@@ -286,6 +308,7 @@ void Server::Step(Time until) {
   peers_in_.ReadOn();
   kv_->AfterTurn();
   admin_->AfterTurn();
+  health_->SetReady(kv_->IsReady());
   if (events == 0 && has_idle_work) node_->OnIdle();
   HandOutWork();
   // Where nothing that is measured by itself was slow.

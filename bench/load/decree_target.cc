@@ -2,6 +2,7 @@
 // them, or a call for each request.
 
 #include <algorithm>
+#include <list>
 #include <memory>
 #include <optional>
 #include <string>
@@ -58,8 +59,10 @@ class DecreeTarget final : public StoreTarget {
   DecreeTarget(const TargetOptions& options, const ReadOptions& read)
       : StoreTarget(options), read_(read), kv_(MakeStubs<v1::KV>()), admin_(MakeStubs<v1::Admin>()) {
     for (const auto& channel : channels()) {
-      pipelines_.push_back(std::make_unique<rpc::Pipeline>(v1::KV::NewStub(channel), queue(), clock(),
-                                                           [this](Time when) { expires_.push_back(when); }));
+      // The load generator keeps its channels, so this one is never renewed.
+      rpc::EndpointChannel& fixed = pipeline_channels_.emplace_back("", [channel] { return channel; });
+      pipelines_.push_back(
+          std::make_unique<rpc::Pipeline>(fixed, queue(), clock(), [this](Time when) { expires_.push_back(when); }));
     }
   }
 
@@ -218,6 +221,7 @@ class DecreeTarget final : public StoreTarget {
   Consistency seen_;  // At-least reads ask for the newest state that any request has seen.
   const std::vector<std::unique_ptr<Stub>> kv_;
   const std::vector<std::unique_ptr<v1::Admin::Stub>> admin_;
+  std::list<rpc::EndpointChannel> pipeline_channels_;
   std::vector<std::unique_ptr<rpc::Pipeline>> pipelines_;  // one for each channel
   std::vector<Time> expires_;                              // when pipelines want to be asked what has expired
 };

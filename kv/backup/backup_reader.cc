@@ -2,6 +2,10 @@
 
 #include <utility>
 
+#include <glog/logging.h>
+
+#include "kv/history/revision_jumps.h"
+
 namespace decree::kv {
 namespace {
 
@@ -35,6 +39,16 @@ v1::BackupHead BackupReader::Head() const {
   head.set_written_at(state.written_at.value());
   head.set_digest(state.digest);
   head.set_bytes(bytes_);
+  const StatusOr<RevisionJumps> jumps =
+      RevisionJumps::Decode(view_->snapshot()->Get(MetaKey(Meta::kRevisionJumps)).value_or(std::string()));
+  CHECK(jumps.ok()) << jumps.status();
+  for (const RevisionJump& jump : jumps->all()) {
+    v1::BackupJump& wire = *head.add_jumps();
+    wire.set_store_epoch(jump.epoch);
+    wire.set_from(jump.from);
+    wire.set_to(jump.to);
+    wire.set_clock_us(jump.clock_us);
+  }
   return head;
 }
 

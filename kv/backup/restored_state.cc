@@ -1,6 +1,8 @@
 #include "kv/backup/restored_state.h"
 
 #include <string>
+#include <utility>
+#include <vector>
 
 #include <leveldb/write_batch.h>
 
@@ -21,6 +23,14 @@ State StateOf(const v1::BackupHead& head) {
           .digest = head.digest()};
 }
 
+RevisionJumps JumpsOf(const v1::BackupHead& head) {
+  std::vector<RevisionJump> jumps;
+  for (const v1::BackupJump& jump : head.jumps()) {
+    jumps.push_back({.epoch = jump.store_epoch(), .from = jump.from(), .to = jump.to(), .clock_us = jump.clock_us()});
+  }
+  return RevisionJumps(std::move(jumps));
+}
+
 KeyRecord RecordOf(const v1::BackupChange& change) {
   return {.counters = {.create_revision = change.create_revision(),
                        .modified = {.main = change.revision(), .sub = change.sub_revision()},
@@ -35,7 +45,7 @@ KeyRecord RecordOf(const v1::BackupChange& change) {
 }  // namespace
 
 RestoredState::RestoredState(StoreHome& home, StateMachine& machine, const v1::BackupHead& head)
-    : state_(StateOf(head)), received_(home, machine, state_.applied, head.bytes()) {}
+    : state_(StateOf(head)), jumps_(JumpsOf(head)), received_(home, machine, state_.applied, head.bytes()) {}
 
 Status RestoredState::Write(const v1::BackupChanges& changes) {
   leveldb::WriteBatch batch;
@@ -58,6 +68,7 @@ Status RestoredState::Write(const v1::BackupChanges& changes) {
 Status RestoredState::Install() {
   leveldb::WriteBatch batch;
   batch.Put(MetaKey(Meta::kState), EncodeState(state_));
+  if (!jumps_.all().empty()) batch.Put(MetaKey(Meta::kRevisionJumps), jumps_.Encode());
   RETURN_IF_ERROR(received_.Write(batch));
   RETURN_IF_ERROR(received_.Finish());
   return received_.Install();

@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "decree/v1/backup.pb.h"
+#include "kv/history/revision_jumps.h"
 #include "kv/keys/key_codec.h"
 #include "kv/received_state.h"
 #include "kv/state.h"
@@ -26,6 +27,7 @@ class RestoredState {
 
  private:
   State state_;
+  RevisionJumps jumps_;
   ReceivedState received_;
   Revision last_;
 };

@@ -77,6 +77,7 @@ enum class Meta : char {
   kCompaction = 'd',
   kConfiguration = 'c',
   kOwner = 'o',
+  kRevisionJumps = 'j',
   kRevisionTimes = 't',
   kSessionLimits = 'l',
   kState = 's',

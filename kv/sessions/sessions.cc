@@ -7,6 +7,7 @@
 #include <glog/logging.h>
 
 #include "kv/keys/key_codec.h"
+#include "kv/sessions/legacy_sessions.h"
 #include "paxos/base/byte_reader.h"
 #include "paxos/base/planted_bug.h"
 #include "paxos/base/rare_case.h"
@@ -82,7 +83,8 @@ Status Sessions::LoadBlock(uint64_t id, uint64_t first, std::string_view bytes) 
   Session& session = found->second;
   bool is_new = true;
   RETURN_IF_ERROR(VisitAnswers(bytes, [&](uint64_t number, uint64_t hash, std::string_view result) {
-    is_new = NoteAnswer(session, number, {.block = first, .hash = hash}, result.size()) && is_new;
+    const size_t result_bytes = session.is_legacy() ? legacy::BytesOf(result) : result.size();
+    is_new = NoteAnswer(session, number, {.block = first, .hash = hash}, result_bytes) && is_new;
   }));
   if (!is_new) return absl::DataLossError("the store holds two answers to one request");
   while (!session.kept.empty() && session.kept.begin()->first < session.floor) {
@@ -96,18 +98,19 @@ Status Sessions::LoadBlock(uint64_t id, uint64_t first, std::string_view bytes) 
 bool Sessions::Open(uint64_t session, const v1::OpenSessionOperation& operation, paxos::LogTime now, Overlay& overlay) {
   // Ids can meet where commands name different bases, as during an upgrade. The client's next attempt gets another.
   if (session == 0 || sessions_.contains(session)) return false;
+  const bool is_legacy = legacy::IsLegacyOpen(operation);
   if (!limits_.has_value()) {
-    limits_ = FromWire(operation.limits());
+    limits_ = is_legacy ? legacy::kLimits : FromWire(operation.limits());
     CHECK(limits_.has_value()) << "the command was checked";
     const std::string bytes = ToWire(*limits_).SerializeAsString();
     overlay.PutMeta(Meta::kSessionLimits, bytes);
     overlay.Digest(bytes);
   }
-  if (sessions_.size() >= limits_->sessions && !MakeRoom(operation.owner(), now, overlay)) {
+  if (sessions_.size() >= limits_->sessions && (is_legacy || !MakeRoom(operation.owner(), now, overlay))) {
     RARE_CASE("a session was refused because there are too many");
     return false;
   }
-  Add(session, {.owner = operation.owner(), .used = now, .kept = {}});
+  Add(session, {.owner = operation.owner(), .was_used = is_legacy, .used = now, .kept = {}});
   changed_.insert(session);
   DigestSession(session, 0, overlay);
   return true;
@@ -150,7 +153,9 @@ void Sessions::Expire(paxos::LogTime now, Overlay& overlay) {
     const auto [used, session] = *by_use_.begin();
     if (!IsOver(used, now)) return;
     RARE_CASE("a session expired");
-    work += 1 + Forget(session, sessions_.at(session), overlay);
+    const bool is_counted = !IsLegacy(session);
+    const size_t answers = Forget(session, sessions_.at(session), overlay);
+    if (is_counted) work += 1 + answers;
   }
 }
 
@@ -184,7 +189,8 @@ Sessions::Verdict Sessions::Admit(const SessionRequest& request, paxos::LogTime 
     return Verdict::kUnknown;
   }
   // The request contradicts itself, and must not raise the floor past other requests of the session.
-  if (request.number < request.floor && !IsPlanted(PlantedBug::kFloorIgnored)) return Verdict::kBelowFloor;
+  if (request.number < request.floor && !live->is_legacy() && !IsPlanted(PlantedBug::kFloorIgnored))
+    return Verdict::kBelowFloor;
   Session& session = *live;
   Touch(request.session, session, now);
   if (request.floor > session.floor) {
@@ -210,7 +216,7 @@ Sessions::Verdict Sessions::Admit(const SessionRequest& request, paxos::LogTime 
 
 // The floor itself always has room, or else it could never rise. A session has at most one such answer at a time.
 bool Sessions::HasRoom(const Session& session, uint64_t number) const {
-  if (number == session.floor) return true;
+  if (number == session.floor && !session.is_legacy()) return true;
   if (number - session.floor >= limits_->window || session.answer_bytes >= limits_->answer_bytes) return false;
   const uint64_t share = limits_->answer_bytes_total / limits_->sessions;
   return answer_bytes_ < limits_->answer_bytes_total || session.answer_bytes <= share;
@@ -267,10 +273,13 @@ void Sessions::KeepAnswer(uint64_t id, uint64_t number, const SessionAnswer& ans
   Session& session = sessions_.at(id);
   CHECK_GE(number, session.floor) << "session " << id;
   const auto open = open_.try_emplace(id, OpenBlock{.first = number, .bytes = {}}).first;
-  CHECK(NoteAnswer(session, number, {.block = open->second.first, .hash = answer.hash}, answer.result.size()))
+  const size_t result_bytes = session.is_legacy() ? legacy::BytesOf(answer.result) : answer.result.size();
+  CHECK(NoteAnswer(session, number, {.block = open->second.first, .hash = answer.hash}, result_bytes))
       << "a second answer to request " << number << " of session " << id;
+  const size_t bytes_before = open->second.bytes.size();
   AppendAnswer(number, answer, open->second.bytes);
-  if (open->second.bytes.size() < kBlockBytes) return;
+  open->second.counted_bytes += open->second.bytes.size() - bytes_before - answer.result.size() + result_bytes;
+  if (open->second.counted_bytes < (session.is_legacy() ? legacy::kBlockBytes : kBlockBytes)) return;
   overlay.PutAnswers(id, open->second.first, open->second.bytes);
   open_.erase(open);
 }

@@ -95,6 +95,8 @@ class Sessions {
   void Keep(const SessionRequest& request, std::string_view result, Overlay& overlay);
   // The result of the request with this number, or nothing if it has none. The session must exist.
   std::optional<std::string> Find(uint64_t session, uint64_t number, Overlay& overlay) const;
+  // Whether version 0.1.0 opened the session (legacy_sessions.h). The session must exist.
+  bool IsLegacy(uint64_t session) const { return sessions_.at(session).is_legacy(); }
   // What is known of a request. Call it between slots.
   RequestFate FateOf(uint64_t session, uint64_t number, paxos::LogTime now) const;
   // Where a finished request's answer is, and the hash of the request.
@@ -129,6 +131,8 @@ class Sessions {
     uint64_t weight = 0;  // of all its answers
   };
   struct Session {
+    bool is_legacy() const { return owner.empty(); }
+
     uint64_t floor = 1;
     std::string owner;
     bool was_used = false;
@@ -141,6 +145,7 @@ class Sessions {
   struct OpenBlock {
     uint64_t first = 0;
     std::string bytes;
+    size_t counted_bytes = 0;  // toward the size at which it is closed
   };
 
   Sessions() = default;

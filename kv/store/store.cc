@@ -274,21 +274,27 @@ bool Store::Merge(std::string_view first, std::string_view end) {
   const leveldb::Slice limit = ToSlice(end);
   // It tells of no error; the next write does.
   database_.db->CompactRange(&begin, &limit);
+  // Another thread's write can absorb the request for a new memtable, and then none would ever come.
+  next_memtable_ = 0;
   return true;
 }
 
-std::vector<paxos::FileCheck> Store::FileChecks() {
+std::vector<std::string> Store::LiveTables() const {
   std::string levels;
   CHECK(database_.db->GetProperty("leveldb.sstables", &levels));
+  return TableNames(levels);
+}
+
+std::vector<paxos::FileCheck> Store::FileChecks() {
   std::vector<paxos::FileCheck> checks;
-  for (const std::string& name : TableNames(levels)) {
-    const auto check = [weak = weak_from_this(), path = StrCat(database_.path, "/", name)] {
+  for (const std::string& name : LiveTables()) {
+    const auto check = [weak = weak_from_this(), name, path = StrCat(database_.path, "/", name)] {
       // All of it may have been replaced since.
       const std::shared_ptr<Store> store = weak.lock();
       if (store == nullptr) return OkStatus();
       const leveldb::Status status = CheckTable(store->env_, path);
-      // One that was not found has been merged into others.
-      if (status.ok() || status.IsNotFound()) return OkStatus();
+      // LevelDB truncates and removes a table at any time after merging it into others.
+      if (status.ok() || std::ranges::count(store->LiveTables(), name) == 0) return OkStatus();
       return Status(absl::DataLossError(DamageText(store->database_.path, status)));
     };
     checks.push_back({.bytes = kTableBytes, .run = check});

@@ -162,6 +162,8 @@ class Store : public std::enable_shared_from_this<Store> {
   // Has LevelDB flush its memory if it can, or else gives it some time. An error if it has failed.
   Status HelpFlush();
   bool PrepareMerge();
+  // The file names of the tables that LevelDB uses now.
+  std::vector<std::string> LiveTables() const;
 
   // LevelDB uses all of these until it is closed, so it is declared last.
   StoreEnv env_;

@@ -176,7 +176,9 @@ leveldb::Status StoreEnv::NewRandomAccessFile(const std::string& path, leveldb::
     *file = nullptr;
     return leveldb::Status::IOError(path, "not open yet");
   }
-  return Adapt<RandomAccessFile>(files_.Open(path), file);
+  const leveldb::Status opened = Adapt<RandomAccessFile>(files_.Open(path), file);
+  // LevelDB's Get passes this status on, and NotFound would then mean that there is no such key.
+  return opened.IsNotFound() ? leveldb::Status::Corruption(path, "the table file is missing") : opened;
 }
 
 leveldb::Status StoreEnv::NewWritableFile(const std::string& path, leveldb::WritableFile** file) {

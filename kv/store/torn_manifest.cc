@@ -9,6 +9,7 @@
 
 #include <glog/logging.h>
 
+#include "absl/strings/strip.h"
 #include "paxos/base/byte_reader.h"
 
 namespace decree::kv {
@@ -94,7 +95,7 @@ bool HasLaterRecord(std::string_view file, size_t offset) {
 StatusOr<std::string> ManifestPath(paxos::FileSystem& files, const std::string& directory) {
   ASSIGN_OR_RETURN(const std::unique_ptr<paxos::File> current, files.Open(directory + "/CURRENT"));
   ASSIGN_OR_RETURN(const std::string line, current->Read(0, kWholeFile));
-  return StrCat(directory, "/", line.substr(0, line.find('\n')));
+  return StrCat(directory, "/", absl::StripSuffix(line, "\n"));
 }
 
 }  // namespace

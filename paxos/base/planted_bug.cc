@@ -42,6 +42,10 @@ constexpr std::array kNames = {
     std::pair{PlantedBug::kStampedLate, "stamped-late"},
     std::pair{PlantedBug::kTokenIgnored, "token-ignored"},
     std::pair{PlantedBug::kLeaseLookedAtEarly, "lease-looked-at-early"},
+    std::pair{PlantedBug::kGrantReplaced, "grant-replaced"},
+    std::pair{PlantedBug::kDisputedStateCopied, "disputed-state-copied"},
+    std::pair{PlantedBug::kUnreadableLogCounts, "unreadable-log-counts"},
+    std::pair{PlantedBug::kFetchIgnoresFullDisk, "fetch-ignores-full-disk"},
 };
 
 }  // namespace

@@ -43,6 +43,10 @@ enum class PlantedBug {
   kStampedLate,               // A state counts as current when the echo arrives, not when its stamp left.
   kTokenIgnored,              // A read is served by a node that lacks its token's revision.
   kLeaseLookedAtEarly,        // A read relies on what the lease was before the request arrived.
+  kGrantReplaced,             // A heartbeat of a new leader ends the lease granted to the previous one.
+  kDisputedStateCopied,       // A node sends snapshots while its state is disputed.
+  kUnreadableLogCounts,       // A peer's log keeps a snapshot away even if every fetch from it fails.
+  kFetchIgnoresFullDisk,      // A node spends its disk reserve on catching up.
 };
 
 #ifdef DECREE_PLANTED_BUGS

@@ -80,9 +80,9 @@ std::string Describe(const AlarmId& id, const Alarm& alarm) {
                     "(`decree alarm clear`)");
     case AlarmKind::kDisputedState:
       return StrCat("the state of ", node, " differs from that of others at slot ", alarm.slot.value(),
-                    ", and no majority says whose is right: nothing is written any more. Start the members that are "
-                    "missing, or run `decreed rebuild` on whoever is wrong, and then clear the alarm (`decree alarm "
-                    "clear`)");
+                    ", and no majority says whose is right: writes and snapshots are stopped. Start the missing "
+                    "members; only one that catches up from the log can decide. If none does, run `decreed rebuild` on "
+                    "the node whose state is wrong. Then clear the alarm (`decree alarm clear`)");
   }
   return "";
 }

@@ -41,7 +41,7 @@ std::vector<NodeId> CopyWatch::ToAsk(const Configuration& configuration, Duratio
   for (const Member& member : configuration.members) others.insert(member.id);
   others.erase(self_.node);
   std::set_difference(others.begin(), others.end(), answered_.begin(), answered_.end(), std::back_inserter(left));
-  const bool knows_all = !others.empty() && configuration.NextId() >= next_id_elsewhere_;
+  const bool knows_all = !others.empty() && !HasMissedAddition(configuration);
   has_asked_ = (knows_all && left.empty()) || now >= ask_until_;
   ask_at_ = std::min(now + interval, ask_until_);
   return left;

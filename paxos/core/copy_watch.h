@@ -59,6 +59,10 @@ class CopyWatch {
   // What another member knows, its own directory included. Returns what is wrong with that one, in words for the
   // operator; empty if nothing is.
   std::string OnReport(const Envelope& envelope, const StateReport& report, const Configuration& configuration);
+  // Whether another node has reported a member that was added after this configuration.
+  bool HasMissedAddition(const Configuration& configuration) const {
+    return configuration.NextId() < next_id_elsewhere_;
+  }
   // What to tell the others.
   DirectoryAges Ages() const;
   // What this node has to remember of the other members until its next start, and beyond.

@@ -70,6 +70,7 @@ Replica::Replica(const Options& options, const Identity& self, const RecoveredSt
   CHECK(!self.life.IsZero());
   configuration_.NoteIncarnations(meeting_.roster());
   if (configuration_.next_id != kNoNode) configured_at_ = recovered.chosen_index;
+  for (const Vote& vote : recovered.votes) NoteNeededSlots(vote.slot, *vote.entry, vote.ballot);
   if (alarms_.WasRaisedHere(AlarmKind::kTwoValues)) halted_ = HasProof(self.node);
   if (!copies_.OwnProblem().empty()) halted_ = must_end_ = copies_.OwnProblem();
 }
@@ -109,6 +110,12 @@ void Replica::OnDurable(Ticket ticket, Time now, Output& out) {
   outbox_.OnDurable(ticket);
   last_durable_at_ = now;
   copies_.OnDurable(acceptor_.DurablePromise(outbox_), log_group_);
+  EndInput(now, out);
+}
+
+void Replica::OnPromiseDurable(Ballot ballot, Time now, Output& out) {
+  BeginInput(now, out);
+  acceptor_.OnPromiseDurable(ballot, outbox_);
   EndInput(now, out);
 }
 
@@ -291,9 +298,23 @@ void Replica::AdvanceChosen(Time now, Output& out) {
 // A node that has finished phase 1 needs no values from others. It would announce what it learnt under its own
 // ballot, where others may have voted for another value: a lower ballot's leader does not know that one of a
 // higher ballot has had its own way in that slot. (Rule 4.)
-bool Replica::MayFetch() const {
+bool Replica::MayLearn() const {
   if (is_halted() || IsDiskStuck(last_input_) || IsFarBehind()) return false;
   return proposer_.state() != Proposer::State::kProposing || IsPlanted(PlantedBug::kLeaderTakesValues);
+}
+
+bool Replica::HasSpaceToFetch() const {
+  if (acceptor_.disk().room > Room::kNone || IsPlanted(PlantedBug::kFetchIgnoresFullDisk)) return true;
+  // A member that this node has not heard of may need its promise.
+  const bool misses_member = leader_ == kNoNode && copies_.HasMissedAddition(configuration_);
+  return candidature_.has_value() || misses_member || chosen_index() < needed_slot_;
+}
+
+// A leader sends entries to a lagging voter only when a quorum needs its vote.
+void Replica::NoteNeededSlots(Slot slot, const Entry& entry, Ballot ballot) {
+  if (IsNewCommands(entry, ballot)) return;
+  const uint64_t allowed_lag = entry.kind == EntryKind::kConfiguration ? 0 : options_.window_slots_max;
+  if (slot.value() > allowed_lag) needed_slot_ = std::max(needed_slot_, Slot(slot.value() - allowed_lag));
 }
 
 void Replica::OnConflict(const ValueConflict& conflict, Time now, Output& out) {
@@ -414,8 +435,10 @@ StateReport Replica::MakeStateReport() const {
   if (!is_halted()) {
     if (learner_.has_state()) report = states_.Report();
     report.held = learner_.held();
+    if (!learner_.has_state()) report.supplies = chosen_index();
     report.trim_point = acceptor_.trim_point();
   }
+  report.withholds_snapshots = !MaySendSnapshot();
   report.ages = copies_.Ages();
   report.alarms = alarms_.alarms();
   report.speaks = options_.speaks.number;
@@ -498,8 +521,7 @@ void Replica::OnStateReport(const Envelope& envelope, const StateReport& report,
                           .applied = report.states.empty() ? kNoSlot : report.states.back().slot,
                           .speaks = report.speaks,
                           .heard = now};
-  learner_.OnKnownElsewhere(envelope.from, envelope.from_life, report.held, report.trim_point, now,
-                            now + options_.gap_patience);
+  learner_.OnReport(envelope.from, envelope.from_life, report, now);
   states_.OnReport(envelope.from, report);
 }
 
@@ -562,6 +584,7 @@ void Replica::OnAccept(const Envelope& envelope, const Accept& accept, Time now,
     return;
   }
   if (!acceptor_.OnAccept(envelope, accept, chosen_index(), outbox_)) return;
+  for (const SlotEntry& item : accept.entries) NoteNeededSlots(item.slot, *item.entry, accept.ballot);
   FollowLeader(envelope, accept.ballot, accept.chosen_index, now, out);
 }
 
@@ -602,9 +625,17 @@ void Replica::OnFetchAnswer(const Envelope& envelope, const FetchAnswer& answer,
 
 // ---- Snapshots ----
 
+bool Replica::MaySendSnapshot() const {
+  if (!has_good_state()) return false;
+  if (states_.IsConfirmed(self_.node, configuration_) || IsPlanted(PlantedBug::kDisputedStateCopied)) return true;
+  // The alarm outlasts a restart, which forgets the comparisons.
+  return states_.Judge(self_.node, configuration_) == StateComparison::Verdict::kRight &&
+         !alarms_.IsRaisedHere(AlarmKind::kDisputedState);
+}
+
 void Replica::OnSnapshotRequest(const Envelope& envelope, const SnapshotRequest& request, Output& out) {
   const SnapshotRead read{.to = envelope.from, .life = envelope.from_life, .request = request};
-  if (has_good_state()) {
+  if (MaySendSnapshot()) {
     out.snapshot_reads.push_back(read);
   } else {
     outbox_.Send(read.to, read.life, SnapshotAnswer{.number = request.number, .slot = {}});
@@ -624,7 +655,7 @@ void Replica::OnSnapshotWritten(uint64_t attempt, bool is_sound, Time now, Outpu
 }
 
 // Like a value of others, a state of others is nothing for a leader.
-bool Replica::MayInstall() const { return MayFetch() && learner_.IsStateReady(); }
+bool Replica::MayInstall() const { return MayLearn() && learner_.IsStateReady(); }
 
 void Replica::OnInstalled(const InstalledState& installed, Time now, Output& out) {
   BeginInput(now, out);
@@ -647,7 +678,7 @@ void Replica::OnInstalled(const InstalledState& installed, Time now, Output& out
 }
 
 bool Replica::MayGiveUpState(Time now) const {
-  if (!MayFetch() || !learner_.has_state()) return false;
+  if (!MayLearn() || !learner_.has_state()) return false;
   return std::all_of(configuration_.members.begin(), configuration_.members.end(), [&](const Member& member) {
     if (!member.voter || member.id == self_.node) return true;
     // Whoever was not heard since the start may lack more than this node.

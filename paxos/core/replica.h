@@ -61,6 +61,8 @@ class Replica {
   void OnLogGroup(Group group) { log_group_ = group; }
   // The batch with this ticket, and all before it, are durable.
   void OnDurable(Ticket ticket, Time now, Output& out);
+  // A promise of this ballot is durable, although the disk has no space for the batches that are waiting.
+  void OnPromiseDurable(Ballot ballot, Time now, Output& out);
   // The state machine has applied all slots up to this one. Must be called for every slot divisible by
   // `kStateKeptEvery`, and may leave others out.
   void OnApplied(const StateDigest& state, Time now, Output& out);
@@ -164,6 +166,8 @@ class Replica {
   std::string WhyItMustEnd() const { return outbox_.IsDurable(end_noted_) ? must_end_ : ""; }
   // Whether it may serve anything, stale reads included.
   bool may_serve() const { return takes_part() && has_good_state(); }
+  // Whether this node is behind, and does not catch up because its disk is full.
+  bool IsHeldBackByDisk() const { return !HasSpaceToFetch() && learner_.target() > chosen_index(); }
   // Why it may not; one line each, with what to do about it.
   std::vector<std::string> Obstacles() const;
   const StateComparison& states() const { return states_; }
@@ -247,7 +251,13 @@ class Replica {
   void EndInput(Time now, Output& out);
   void AdvanceChosen(Time now, Output& out);
   // Whether values may be taken from others.
-  bool MayFetch() const;
+  bool MayLearn() const;
+  // The same, and the disk has space for them.
+  bool MayFetch() const { return MayLearn() && HasSpaceToFetch(); }
+  // A full disk keeps the rest of its reserve for votes. It fetches only what an election or a membership change needs.
+  bool HasSpaceToFetch() const;
+  // Records how far this node must catch up to vote for this entry, or to act on it.
+  void NoteNeededSlots(Slot slot, const Entry& entry, Ballot ballot);
   void OnConflict(const ValueConflict& conflict, Time now, Output& out);
   // Proof, if the leader of this ballot has proposed another value for a slot that it announces here.
   void CheckAnnounced(Ballot ballot, Slot chosen_index, Time now, Output& out);
@@ -268,6 +278,7 @@ class Replica {
   void RaiseLevelInTime(Time now, Output& out);
   // Why the members who are there could not go on with this configuration.
   Status CheckReady(const Configuration& next, bool accepts_risk, Time now) const;
+  Status CheckReachableQuorum(const Configuration& next, bool accepts_risk, Time now) const;
   void DropTail();
   StateReport MakeStateReport() const;
   void SendStateReport(Time now, Output& out);
@@ -275,6 +286,8 @@ class Replica {
   void JudgeStates(Time now, Output& out);
   // The state machine has a state, and nobody doubts it.
   bool has_good_state() const { return learner_.has_state() && !alarms_.IsRaisedHere(AlarmKind::kWrongState); }
+  // A copy of a disputed state would count as a second witness for it, so none is sent (rule 10).
+  bool MaySendSnapshot() const;
   // Writes down what this node has to remember of the cluster, if that has changed.
   void KeepNotes();
   NotesRecord Notes() const;
@@ -361,6 +374,7 @@ class Replica {
 
   Slot noticed_;  // chosen entries up to here have had their effect on this object
   Slot applied_;
+  Slot needed_slot_;  // slots up to here are fetched even if the disk is full
   Time last_durable_at_ = Time::min();
   Duration last_write_took_ = Duration::zero();
   Time unapplied_since_ = kTimeNever;     // if something that was handed out is not applied

@@ -89,6 +89,12 @@ void Replica::RaiseLevelInTime(Time now, Output& out) {
 }
 
 Status Replica::CheckReady(const Configuration& next, bool accepts_risk, Time now) const {
+  const Status status = CheckReachableQuorum(next, accepts_risk, now);
+  if (status.ok() || leadership_->KnowsWhoIsReachable(configuration_, now)) return status;
+  return absl::UnavailableError("the new leader has not heard from all members yet");
+}
+
+Status Replica::CheckReachableQuorum(const Configuration& next, bool accepts_risk, Time now) const {
   if (!next.IsVoter(self_.node) && leadership_->Heir(configuration_, now) == kNoNode) {
     return absl::FailedPreconditionError(StrCat("n", self_.node.value(),
                                                 " leads, and no other member with a vote is there that could. First "

@@ -13,6 +13,12 @@ StatusOr<std::string> File::Read(uint64_t offset, size_t size) const {
   return bytes;
 }
 
+Status OverwriteDurably(File& file, uint64_t offset, std::string_view bytes) {
+  RETURN_IF_ERROR(file.Write(offset, bytes));
+  const Status synced = file.Sync();
+  return absl::IsResourceExhausted(synced) ? absl::InternalError(synced.message()) : synced;
+}
+
 namespace {
 
 std::string SuccessorOf(const std::string& path) { return path + ".new"; }

@@ -73,6 +73,10 @@ class FileSystem {
   virtual StatusOr<std::unique_ptr<FileLock>> Lock(const std::string& path) = 0;
 };
 
+// Overwrites part of a file, durably. kResourceExhausted only if the write found no space and may be tried again, as on
+// a copy-on-write file system; a failed sync never has that code.
+Status OverwriteDurably(File& file, uint64_t offset, std::string_view bytes);
+
 // ---- A small file that is replaced as a whole, in two steps ----
 
 // Writes the new contents, durably, to a file beside it. After an error nothing has changed.

@@ -2,11 +2,13 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <signal.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/uio.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -19,6 +21,11 @@
 
 namespace decree::paxos {
 namespace {
+
+bool IsOnTmpfs(int descriptor) {
+  struct statfs status {};
+  return fstatfs(descriptor, &status) == 0 && status.f_type == TMPFS_MAGIC;
+}
 
 // What `operation` on `path` failed with.
 Status ErrorOf(const std::string& path, const char* operation) {
@@ -122,7 +129,13 @@ class PosixFile final : public File {
         Uninterrupted([&] { return preadv2(descriptor_.number(), &part, 1, static_cast<off_t>(offset), RWF_NOWAIT); });
     if (count == static_cast<ssize_t>(size)) return size;
     if (count >= 0 || errno == EAGAIN) return absl::UnavailableError(StrCat(path_, ": not in memory"));
-    // The file system does not know such reads, or this one fails in any case.
+    if (errno == EOPNOTSUPP && !IsOnTmpfs(descriptor_.number())) {
+      LOG_FIRST_N(WARNING, 1) << path_
+                              << " is on a file system without non-blocking reads, such as overlayfs, so reads "
+                              << "outside the caches are slower. Put the data directory on a volume with ext4 or XFS";
+      return absl::UnavailableError(StrCat(path_, ": may not be in memory"));
+    }
+    // A read from tmpfs does not wait for a disk; any other error recurs here.
     return ReadTo(offset, size, buffer);
   }
 

@@ -1,6 +1,7 @@
 add_library(decree_paxos_log STATIC
   files/block.cc
   files/identity.cc
+  files/members_file.cc
   files/notes_file.cc
   files/owned_file.cc
   files/promise_file.cc

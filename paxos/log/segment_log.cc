@@ -65,6 +65,8 @@ class FileSegmentLog final : public SegmentLog {
   const LogIdentity& identity() const override { return identity_; }
   const RecoveredLog& recovered() const override { return recovered_; }
   bool Append(std::span<const RecordBatch> batches) override;
+  Ballot durable_promise() const override { return promise_.ballot(); }
+  void KeepMembers(const KnownMembers& members) override;
   Group last_group() const override { return last_group_; }
   StatusOr<std::vector<Vote>> Read(Slot first, Slot last, size_t bytes_max) override;
   Slot TailStart(Slot last, size_t bytes_max) const override;
@@ -89,6 +91,8 @@ class FileSegmentLog final : public SegmentLog {
   void WriteIndex(uint64_t segment);
   Status WriteRecovered();
 
+  // False if there is no space, which only a copy-on-write file system needs for it.
+  bool RaisePromise(Ballot ballot) { return ballot <= promise_.ballot() || HasRoom(promise_.Write(ballot)); }
   Status StartSegment();
   bool WriteGroup(const std::vector<const Record*>& records, uint64_t bytes);
   Status WriteToSegment(uint64_t offset, std::string group);
@@ -138,6 +142,7 @@ Status FileSegmentLog::Recover(const OnProgress& on_progress) {
   recovered_.torn_tail = needs_new_segment_;
   recovered_.starts = notes_.starts();
   recovered_.notes = notes_.notes();
+  recovered_.members = ReadMembers(files_, path_, identity_);
   return WriteRecovered();
 }
 
@@ -245,6 +250,7 @@ Status FileSegmentLog::WriteRecovered() {
 
 bool FileSegmentLog::Append(std::span<const RecordBatch> batches) {
   Ballot promised;
+  Ballot voted;
   std::vector<const Record*> records;
   uint64_t bytes = 0;
   for (const RecordBatch& batch : batches) {
@@ -252,17 +258,25 @@ bool FileSegmentLog::Append(std::span<const RecordBatch> batches) {
       if (BelongsInLog(record)) {
         records.push_back(&record);
         bytes += EncodedBytes(record);
+        if (const auto* const vote = std::get_if<AcceptedRecord>(&record)) voted = std::max(voted, vote->ballot);
       } else if (const auto* const roster = std::get_if<RosterRecord>(&record)) {
         if (!HasRoom(WriteRoster(files_, path_, identity_, roster->incarnations))) return false;
       } else if (const auto* const notes = std::get_if<NotesRecord>(&record)) {
-        Require(notes_.Write(*notes));
+        if (!HasRoom(notes_.Write(*notes))) return false;
       } else {
         promised = std::max(promised, std::get<PromisedRecord>(record).ballot);
       }
     }
   }
-  if (promised > promise_.ballot()) Require(promise_.Write(promised));
-  return records.empty() || WriteGroup(records, bytes);
+  if (!RaisePromise(promised)) return false;
+  if (records.empty() || WriteGroup(records, bytes)) return true;
+  // A promise that an Accept has raised would otherwise wait for the vote's record.
+  RaisePromise(voted);
+  return false;
+}
+
+void FileSegmentLog::KeepMembers(const KnownMembers& members) {
+  if (HasRoom(WriteMembers(files_, path_, identity_, members))) recovered_.members = members;
 }
 
 // A sync of a file that has grown writes its metadata too, and takes half as long again. So it grows by more than this
@@ -322,7 +336,8 @@ bool FileSegmentLog::WriteGroup(const std::vector<const Record*>& records, uint6
     contents.end += record_bytes;
   }
   contents.last_group = last_group_ = next_group_;
-  Require(watermark_.Note(last_group_));
+  // The watermark may lag behind the log, so the group counts even if there is no space for this.
+  HasRoom(watermark_.Note(last_group_));
   next_group_ = Group(next_group_.value() + 1);
   return true;
 }
@@ -453,7 +468,7 @@ Status FileSegmentLog::WriteMark(const TrimMark& mark) {
   // An Accept that has raised the promise rests on its record alone.
   if (highest_ballot > promise_.ballot()) {
     RARE_CASE("a promise that was in the log alone was kept when it was trimmed");
-    Require(promise_.Write(highest_ballot));
+    RETURN_IF_ERROR(promise_.Write(highest_ballot));
   }
   return WriteTrimMark(files_, path_, identity_, mark);
 }

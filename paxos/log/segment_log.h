@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -21,6 +22,7 @@
 #include "paxos/fs/file_check.h"
 #include "paxos/fs/file_system.h"
 #include "paxos/log/files/identity.h"
+#include "paxos/log/files/members_file.h"
 
 namespace decree::paxos {
 
@@ -51,6 +53,7 @@ struct RecoveredLog {
   // How many processes have opened the directory, this one included; 0: not counted.
   uint64_t starts = 0;
   NotesRecord notes;
+  std::optional<KnownMembers> members = {};  // as last given to KeepMembers
 };
 
 class SegmentLog {
@@ -73,6 +76,12 @@ class SegmentLog {
   // PromisedRecords and NotesRecords go to files of their own, before the group is written. False: the disk is full,
   // and none of them counts; they must come again, first of all, with the next call.
   [[nodiscard]] virtual bool Append(std::span<const RecordBatch> batches) = 0;
+
+  // The ballot in the promise file. After an Append that found the disk full, it covers the ballots of those batches
+  // too, because the file is overwritten in place.
+  virtual Ballot durable_promise() const = 0;
+  // Saves a copy of the configuration (members_file.h), unless the disk is full.
+  virtual void KeepMembers(const KnownMembers& members) = 0;
 
   // The newest durable one; whatever becomes of the process, the next one finds it, or a higher one.
   virtual Group last_group() const = 0;

@@ -33,8 +33,9 @@ StatusOr<std::vector<Vote>> ReadVotes(SegmentLog& log, Slot dropped_index) {
 
 StatusOr<Configuration> CurrentConfiguration(const SegmentLog& log, const StateMachine& state_machine) {
   const std::string applied = state_machine.configuration();
-  if (applied.empty()) return log.identity().first_known();
-  return Configuration::Decode(applied);
+  if (!applied.empty()) return Configuration::Decode(applied);
+  const std::optional<KnownMembers>& kept = log.recovered().members;
+  return kept.has_value() && !state_machine.has_state() ? kept->configuration : log.identity().first_known();
 }
 
 StatusOr<std::unique_ptr<Node>> Node::Start(const Options& options, SegmentLog& log, StateMachine& state_machine,
@@ -146,6 +147,7 @@ void Node::Turn() {
   // A state can only be replaced while nothing else is under way.
   log_.KeepHere(replica_.MayInstall() || replica_.learner().snapshot().is_waiting());
   if (std::exchange(writes_wait_, false)) {
+    KeepMembers();
     TrimLog();
     ReadLog();
   }
@@ -165,6 +167,7 @@ void Node::Turn() {
     Carry(out);
   }
   ReadLog();
+  KeepMembers();
   TrimLog();
   snapshots_.Tidy(replica_, clock_.Now());
   Publish();
@@ -224,7 +227,8 @@ void Node::OnWritten(std::vector<RecordBatch> batches, std::optional<Group> grou
     std::move(unwritten_.begin(), unwritten_.end(), std::back_inserter(batches));
     unwritten_ = std::move(batches);
     try_again_at_ = clock_.Now() + kTryAgainAfter;
-    return;
+    // An election may need this node's promise.
+    return replica_.OnPromiseDurable(log_.log()->durable_promise(), clock_.Now(), out_);
   }
   replica_.OnLogGroup(*group);
   replica_.OnDurable(batches.back().ticket, clock_.Now(), out_);
@@ -324,6 +328,16 @@ void Node::TellEnds(Output& out) {
     CHECK(!reading.empty()) << "an unknown read was refused: " << refused.id;
     reading.mapped()({.granted = false, .reason = refused.reason});
   }
+}
+
+void Node::KeepMembers() {
+  if (members_kept_at_ == replica_.configured_at() || log_.is_out()) return;
+  members_kept_at_ = replica_.configured_at();
+  const std::optional<KnownMembers>& kept = log_.log()->recovered().members;
+  if (kept.has_value() && kept->configuration == replica_.configuration()) return;
+  const KnownMembers members{.slot = members_kept_at_, .configuration = replica_.configuration()};
+  log_.Do(
+      "writing the log", [members](SegmentLog& log) { log.KeepMembers(members); }, [] {});
 }
 
 void Node::TrimLog() {
@@ -448,7 +462,8 @@ void Node::OnLogRead(const LogRead& read, const StatusOr<std::vector<Vote>>& vot
   if (votes.ok()) {
     for (const Vote& vote : *votes) entries.push_back({.slot = vote.slot, .entry = vote.entry});
   } else {
-    NoteProblem(votes.status());  // The peer will ask another node.
+    NoteProblem(absl::DataLossError(StrCat(votes.status().message(), ". First wait until n", read.to.value(),
+                                           " has caught up, from another log or from a snapshot")));
   }
   replica_.OnLogRead(read, std::move(entries), clock_.Now(), out_);
 }

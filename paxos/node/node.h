@@ -61,7 +61,7 @@ using OnProposalEnd = std::function<void(ProposalEnd)>;
 using OnReadEnd = std::function<void(ReadEnd)>;
 
 // What a node knows of the members before it starts: the newest configuration that the state machine holds, or the
-// first that the directory names.
+// first that the directory names. After `decreed rebuild` it is the copy beside the log.
 StatusOr<Configuration> CurrentConfiguration(const SegmentLog& log, const StateMachine& state_machine);
 
 class Node {
@@ -168,6 +168,8 @@ class Node {
   void NotePlacements(const std::vector<Placement>& placements);
   void Apply(const ApplyQueue::Batch& batch);
   void Answer(std::span<const ChosenEntry> entries, std::vector<CommandAnswer>& answers);
+  // Saves a new configuration beside the log.
+  void KeepMembers();
   // Lets go of what nobody needs any more (rule 11).
   void TrimLog();
   // The state of another node takes the place of this one's, if all of it is there.
@@ -207,6 +209,7 @@ class Node {
   ApplyQueue unapplied_;
   std::deque<LogRead> log_reads_;  // one for each peer at most
   Time trim_again_at_ = Time::min();
+  Slot members_kept_at_;      // the replica's `configured_at` when KeepMembers last looked
   bool writes_wait_ = false;  // until what else is to be done with the log has had its turn
   uint64_t next_request_ = 1;
   std::unordered_map<uint64_t, OnProposalEnd> queued_;  // by ProposalId, until it has a slot

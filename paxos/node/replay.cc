@@ -114,6 +114,12 @@ StatusOr<Slot> BringUpToDate(const Options& options, SegmentLog& log, StateMachi
   return chosen_index;
 }
 
+Status ApplyUpTo(const Options& options, SegmentLog& log, StateMachine& machine, Slot chosen_index,
+                 const OnProgress& on_progress) {
+  RETURN_IF_ERROR(CheckLogReaches(log.recovered().last_slot, chosen_index));
+  return Replay(options, log, machine, chosen_index, on_progress);
+}
+
 Status ApplyAccepted(const Options& options, SegmentLog& log, StateMachine& machine, const OnProgress& on_progress) {
   Slot last = machine.applied();
   for (bool is_end = false; !is_end && last < log.recovered().last_slot;) {

@@ -25,6 +25,10 @@ Status CheckLevelOfState(const Options& options, const LogIdentity& identity, co
 // belong together, something is missing, or this program is too old for it.
 StatusOr<Slot> BringUpToDate(const Options& options, SegmentLog& log, StateMachine& machine,
                              const OnProgress& on_progress);
+// Applies the slots up to `chosen_index`, which the caller knows to be chosen and to have their chosen values in the
+// log.
+Status ApplyUpTo(const Options& options, SegmentLog& log, StateMachine& machine, Slot chosen_index,
+                 const OnProgress& on_progress);
 // Also what this node has accepted behind that, as far as it has every slot. It may have been chosen, or may not: this
 // is for a cluster that has lost its quorum, and the state machine must not go on from there.
 Status ApplyAccepted(const Options& options, SegmentLog& log, StateMachine& machine, const OnProgress& on_progress);

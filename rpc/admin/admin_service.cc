@@ -5,6 +5,7 @@
 
 #include "rpc/failure.h"
 #include "rpc/leader_hint.h"
+#include "rpc/legacy_status.h"
 #include "rpc/loop/unary_call.h"
 
 namespace decree::rpc {
@@ -49,7 +50,9 @@ Failure Refusal(TransferResult result, NodeId heir, const paxos::Replica& replic
 AdminService::AdminService(EventLoop& loop, Methods& methods, paxos::Node& node, NodeStatusReport& report)
     : loop_(loop), node_(node), report_(report), patience_(loop.timers(), [this] { EndTransfer(); }) {
   OfferUnary<v1::NodeStatusRequest, v1::NodeStatusResponse>(methods, "/decree.v1.Admin/NodeStatus", nullptr,
-                                                            [this](const auto& call) { OnNodeStatus(call); });
+                                                            [this](const auto& call) { OnStatus(call); });
+  OfferUnary<v1::StatusRequest, v1::StatusResponse>(methods, "/decree.v1.Admin/Status", nullptr,
+                                                    [this](const auto& call) { OnStatus(call); });
   OfferUnary<v1::TransferLeadershipRequest, v1::TransferLeadershipResponse>(
       methods, "/decree.v1.Admin/TransferLeadership", nullptr,
       [this](TransferCall call) { OnTransfer(std::move(call)); });
@@ -63,12 +66,19 @@ void AdminService::OnClearAlarms(const CallPtr<v1::ClearAlarmsRequest, v1::Clear
   call->Finish();
 }
 
-void AdminService::OnNodeStatus(const StatusCall& call) {
+void AdminService::Fill(v1::StatusResponse& legacy) {
+  v1::NodeStatusResponse status;
+  report_.Fill(status);
+  legacy = ToLegacyStatus(status);
+}
+
+template <typename Request, typename Response>
+void AdminService::OnStatus(const CallPtr<Request, Response>& call) {
   call->taker().WhenRoom(
       loop_.Now() + kStatusPatience, [] { return Budget::Size::kSmall; },
       [this, call](bool has_room) {
         if (!has_room) return call->Fail(Overloaded(kNoRoomForAnswer));
-        report_.Fill(call->response());
+        Fill(call->response());
         call->Finish();
       });
 }

@@ -25,9 +25,10 @@ class AdminService {
  private:
   using TransferCall = CallPtr<v1::TransferLeadershipRequest, v1::TransferLeadershipResponse>;
 
-  using StatusCall = CallPtr<v1::NodeStatusRequest, v1::NodeStatusResponse>;
-
-  void OnNodeStatus(const StatusCall& call);
+  template <typename Request, typename Response>
+  void OnStatus(const CallPtr<Request, Response>& call);
+  void Fill(v1::NodeStatusResponse& status) { report_.Fill(status); }
+  void Fill(v1::StatusResponse& legacy);
   void OnClearAlarms(const CallPtr<v1::ClearAlarmsRequest, v1::ClearAlarmsResponse>& call);
   void OnTransfer(TransferCall call);
   void EndTransfer();

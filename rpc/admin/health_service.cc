@@ -12,7 +12,8 @@
 namespace decree::rpc {
 namespace {
 
-constexpr std::array<std::string_view, 4> kServices = {"", "decree.v1.KV", "decree.v1.Admin", "decree.v1.Peer"};
+constexpr std::string_view kKvService = "decree.v1.KV";
+constexpr std::array<std::string_view, 4> kServices = {"", kKvService, "decree.v1.Admin", "decree.v1.Peer"};
 
 }  // namespace
 
@@ -72,6 +73,11 @@ HealthService::HealthService(Methods& methods) {
 
 HealthService::~HealthService() = default;
 
+void HealthService::SetReady(bool is_ready) {
+  if (std::exchange(is_ready_, is_ready) == is_ready) return;
+  for (const auto& watch : watches_) watch->Tell();
+}
+
 void HealthService::SetNotServing() {
   is_serving_ = false;
   for (const auto& watch : watches_) watch->Tell();
@@ -86,7 +92,7 @@ HealthService::Response::ServingStatus HealthService::ServingStatusOf(const std:
   if (std::find(kServices.begin(), kServices.end(), service) == kServices.end()) {
     return Response::SERVICE_UNKNOWN;
   }
-  return is_serving_ ? Response::SERVING : Response::NOT_SERVING;
+  return is_serving_ && (is_ready_ || service != kKvService) ? Response::SERVING : Response::NOT_SERVING;
 }
 
 void HealthService::OnCheck(Call<Request, Response>& call) {

@@ -14,10 +14,13 @@ namespace decree::rpc {
 
 class HealthService {
  public:
-  // Offers the service at the port that has these methods. It answers "serving".
+  // Offers the service at the port that has these methods. "decree.v1.KV" reports readiness; all other names report
+  // liveness, and start as "serving".
   explicit HealthService(Methods& methods);
   ~HealthService();
 
+  // Sets whether the key-value service can serve linearizable reads and writes, and notifies watchers of a change.
+  void SetReady(bool is_ready);
   // Answers "not serving" from now on, and notifies watchers.
   void SetNotServing();
   // Does the same, and then ends the watches, so that their connections can be closed.
@@ -35,6 +38,7 @@ class HealthService {
 
   std::set<std::shared_ptr<Watch>> watches_;
   bool is_serving_ = true;
+  bool is_ready_ = false;
   bool is_closing_ = false;
 };
 

@@ -1,5 +1,6 @@
 #include "rpc/backup/part_file.h"
 
+#include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -10,6 +11,23 @@
 #include <system_error>
 
 namespace decree::rpc {
+namespace {
+
+// The files hold keys and values.
+constexpr mode_t kPrivateMode = S_IRUSR | S_IWUSR;
+
+Status SyncDirectoryOf(const std::string& file) {
+  const std::filesystem::path parent = std::filesystem::path(file).parent_path();
+  const int directory = open(parent.empty() ? "." : parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  const int error = directory >= 0 && fsync(directory) == 0 ? 0 : errno;
+  if (directory >= 0) close(directory);
+  // A write-only directory cannot be opened, and some network file systems cannot sync one.
+  if (error == 0 || error == EACCES || error == EINVAL) return OkStatus();
+  return absl::UnavailableError(
+      StrCat(file, " is complete, but its directory cannot be synced: ", std::strerror(error)));
+}
+
+}  // namespace
 
 bool HasPart(const std::string& file) {
   std::error_code unknown;
@@ -35,15 +53,16 @@ StatusOr<std::unique_ptr<PartFile>> PartFile::Open(const std::string& file) {
   if (file == "-") return std::unique_ptr<PartFile>(new PartFile("-", "", stdout));
   const bool has_part = HasPart(file);
   const std::string path = has_part ? PartPath(file) : file;
-  std::FILE* const out = std::fopen(path.c_str(), "ab");
+  const int descriptor = open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, kPrivateMode);
+  std::FILE* const out = descriptor < 0 ? nullptr : fdopen(descriptor, "ab");
   std::unique_ptr<PartFile> writer(new PartFile(path, has_part ? TargetOf(file) : "", out));
   if (out == nullptr) return writer->Error("cannot be opened");
   if (!has_part) return writer;
-  struct stat locked, present, replaced;
-  // Whoever may not read the file that is replaced may not read this one either.
-  if (stat(file.c_str(), &replaced) == 0 && fchmod(fileno(out), replaced.st_mode & 07777) != 0) {
-    return writer->Error("cannot be given the rights of the file that it replaces");
+  // An older version may have left the part. File systems without modes, such as FAT, reject the change.
+  if (fchmod(descriptor, kPrivateMode) != 0 && errno != EPERM && errno != EOPNOTSUPP) {
+    return writer->Error("cannot be made private");
   }
+  struct stat locked, present;
   // Whoever had the lock may have renamed the file meanwhile.
   if (flock(fileno(out), LOCK_EX | LOCK_NB) != 0 || fstat(fileno(out), &locked) != 0 ||
       stat(path.c_str(), &present) != 0 || locked.st_ino != present.st_ino) {
@@ -84,7 +103,7 @@ Status PartFile::Finish() {
   if (fsync(fileno(out_)) != 0) return Error("cannot be synced");
   if (std::rename(path_.c_str(), final_path_.c_str()) != 0) return Error("cannot be renamed");
   is_own_part_ = false;
-  return OkStatus();
+  return SyncDirectoryOf(final_path_);
 }
 
 }  // namespace decree::rpc

@@ -1,5 +1,5 @@
 #pragma once
-// A file that gets its name when it is complete.
+// A file that gets its name when it is complete, and that only its owner can read.
 
 #include <cstdint>
 #include <cstdio>

@@ -30,14 +30,17 @@ void Print(const RaisedAlarms& alarms, const Output& output) {
 int ListAlarms(Client& client, const Output& output) {
   std::map<std::pair<uint32_t, std::string>, v1::RaisedAlarm> known;
   Status answered = absl::UnavailableError("no node answers");
-  for (const NodeAnswer& answer : AskAll(client)) {
-    if (!answer.status.ok()) {
-      if (!answered.ok()) answered = answer.status.status();
-      continue;
+  RetryUntilTimeout(client, [&] {
+    for (const NodeAnswer& answer : AskAll(client)) {
+      if (!answer.status.ok()) {
+        if (!answered.ok()) answered = answer.status.status();
+        continue;
+      }
+      answered = OkStatus();
+      for (const v1::RaisedAlarm& alarm : answer.status->alarms()) known[{alarm.node(), alarm.kind()}] = alarm;
     }
-    answered = OkStatus();
-    for (const v1::RaisedAlarm& alarm : answer.status->alarms()) known[{alarm.node(), alarm.kind()}] = alarm;
-  }
+    return answered.ok();
+  });
   if (!answered.ok()) return Fail(output, answered);
   RaisedAlarms alarms;
   for (const auto& [id, alarm] : known) *alarms.Add() = alarm;

@@ -10,6 +10,7 @@
 #include "paxos/base/time.h"
 #include "rpc/backup/backup_file.h"
 #include "rpc/cli/json_output.h"
+#include "rpc/cli/node_answers.h"
 #include "rpc/cli/progress.h"
 
 namespace decree::rpc::cli {
@@ -65,7 +66,10 @@ StatusOr<v1::BackupHead> ReadAnyNode(Client& client, BackupFileWriter& writer) {
   const auto limit = std::chrono::steady_clock::now() + kPatience;
   for (int round = 0; round < kRounds && std::chrono::steady_clock::now() < limit;) {
     bool is_one_busy = false;
-    for (const size_t node : NodesToRead(client)) {
+    std::vector<size_t> nodes;
+    RetryUntilTimeout(client, [&] { return !(nodes = NodesToRead(client)).empty(); });
+    if (nodes.empty()) break;
+    for (const size_t node : nodes) {
       v1::BackupHead head;
       const Status status = ReadAll(client, node, writer, head);
       if (status.ok()) return head;

@@ -119,6 +119,11 @@ Status CheckStandardInput() {
   return std::ferror(stdin) == 0 ? OkStatus() : absl::UnavailableError("standard input cannot be read");
 }
 
+void Warn(const Output& output, const std::string& text) {
+  if (output.json) return PrintJson(std::cerr, {{"warning", text}});
+  std::cerr << "decree: warning: " << text << '\n';
+}
+
 int Fail(const Output& output, const Status& status) {
   const v1::ErrorDetail detail = ErrorDetailOf(status);
   if (output.json) {

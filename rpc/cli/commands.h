@@ -42,6 +42,8 @@ int TransferLeadership(Client& client, const Output& output, uint32_t heir);
 
 // Prints exactly these bytes. On a terminal a line end follows, so that the prompt stands on its own line.
 void PrintValue(const std::string& value);
+// Prints a warning to standard error.
+void Warn(const Output& output, const std::string& text);
 // Prints the error and returns its exit code.
 int Fail(const Output& output, const Status& status);
 

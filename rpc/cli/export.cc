@@ -15,21 +15,26 @@
 #include "rpc/cli/export_file.h"
 #include "rpc/cli/json_output.h"
 #include "rpc/cli/line_format.h"
+#include "rpc/cli/node_answers.h"
 #include "rpc/cli/progress.h"
 #include "rpc/client/errors.h"
 
 namespace decree::rpc::cli {
 namespace {
 
-// What the first node that answers says of itself.
+// What the first node says of itself that knows its cluster's id.
 StatusOr<v1::NodeStatusResponse> AnyNode(Client& client) {
-  Status error;
-  for (size_t endpoint = 0; endpoint < client.options().endpoints.size(); ++endpoint) {
-    StatusOr<v1::NodeStatusResponse> status = client.NodeStatus(endpoint);
-    if (status.ok()) return status;
-    error = status.status();
-  }
-  return error;
+  StatusOr<v1::NodeStatusResponse> status;
+  RetryUntilTimeout(client, [&] {
+    for (size_t endpoint = 0; endpoint < client.options().endpoints.size(); ++endpoint) {
+      status = client.NodeStatus(endpoint);
+      if (status.ok() && status->cluster_id() != 0) return true;
+      if (status.ok())
+        status = absl::UnavailableError("the cluster has not started yet; start all of its founding members");
+    }
+    return false;
+  });
+  return status;
 }
 
 enum class Format {

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "rpc/cli/json_output.h"
+#include "rpc/cli/node_answers.h"
 
 namespace decree::rpc::cli {
 namespace {
@@ -16,13 +17,16 @@ using Members = google::protobuf::RepeatedPtrField<v1::Member>;
 
 StatusOr<Members> AskForMembers(Client& client) {
   StatusOr<Members> members = absl::UnavailableError("no node answers");
-  for (size_t endpoint = 0; endpoint < client.options().endpoints.size(); ++endpoint) {
-    const StatusOr<v1::NodeStatusResponse> status = client.NodeStatus(endpoint);
-    if (!status.ok() && !members.ok()) members = status.status();
-    if (!status.ok()) continue;
-    members = status->members();
-    if (status->role() == "leader") break;
-  }
+  RetryUntilTimeout(client, [&] {
+    for (size_t endpoint = 0; endpoint < client.options().endpoints.size(); ++endpoint) {
+      const StatusOr<v1::NodeStatusResponse> status = client.NodeStatus(endpoint);
+      if (!status.ok() && !members.ok()) members = status.status();
+      if (!status.ok()) continue;
+      members = status->members();
+      if (status->role() == "leader") break;
+    }
+    return members.ok();
+  });
   return members;
 }
 

@@ -1,10 +1,12 @@
 #include "rpc/cli/node_answers.h"
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <set>
 #include <string_view>
+#include <thread>
 #include <utility>
 
 namespace decree::rpc::cli {
@@ -13,6 +15,13 @@ std::string WhySilent(const NodeAnswer& answer) {
   constexpr std::string_view kRequest = "status: ";
   const std::string text(answer.status.status().message());
   return text.starts_with(kRequest) ? text.substr(kRequest.size()) : text;
+}
+
+void RetryUntilTimeout(const Client& client, const std::function<bool()>& attempt) {
+  constexpr std::chrono::milliseconds kRetryAfter(100);
+  const auto deadline = std::chrono::steady_clock::now() + client.options().timeout;
+  while (!attempt() && std::chrono::steady_clock::now() + kRetryAfter < deadline)
+    std::this_thread::sleep_for(kRetryAfter);
 }
 
 std::vector<NodeAnswer> AskAll(Client& client) {

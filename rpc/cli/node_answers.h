@@ -1,6 +1,7 @@
 #pragma once
 // Asks nodes how they are.
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -17,6 +18,10 @@ struct NodeAnswer {
 
 // Why there is no answer.
 std::string WhySilent(const NodeAnswer& answer);
+
+// Calls `attempt` until it returns true or the client's timeout has passed. The client itself never retries a request
+// for a node's status.
+void RetryUntilTimeout(const Client& client, const std::function<bool()>& attempt);
 
 // Asks all endpoints at once.
 std::vector<NodeAnswer> AskAll(Client& client);

@@ -104,6 +104,8 @@ int PrintSwap(const Output& output, const StatusOr<v1::CompareAndSwapResponse>& 
   if (!response.ok()) return Fail(output, response.status());
   json fields{{"swapped", response->swapped()}};
   if (response->swapped()) fields["version"] = response->version();
+  // Version 0.1.0 called the replaced record `current`.
+  if (response->swapped() && response->has_current()) fields["current"] = ToJson(response->current());
   return PrintCompared(output, *response, response->swapped(), std::move(fields),
                        StrCat("swapped: ", RevisionAndVersion(*response)));
 }

@@ -33,15 +33,19 @@ add_library(decree_client STATIC
   policy/endpoints.cc
   policy/retry_budget.cc
 
+  ../client.cc
   ${objects}
 )
+# The deprecated API declares names in decree::rpc that would hide those of the current one.
+set_source_files_properties(../client.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 add_library(decree::client ALIAS decree_client)
 set_target_properties(decree_client PROPERTIES EXPORT_NAME client)
 foreach(target decree_client decree_rpc_shared decree_host_port_object)
   target_compile_options(${target} PRIVATE ${decree_relocatable})
 endforeach()
 target_compile_features(decree_client PUBLIC cxx_std_20)
-target_include_directories(decree_client PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/rpc/include>)
+target_include_directories(decree_client PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/rpc/include>
+                                                $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>)  # for rpc/client.h
 target_include_directories(decree_client SYSTEM PUBLIC $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/proto>)
 target_link_libraries(decree_client
   PUBLIC absl::status absl::statusor protobuf::libprotobuf
@@ -55,7 +59,7 @@ install(DIRECTORY ../include/decree DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMP
 install(EXPORT decree-targets NAMESPACE decree:: DESTINATION ${package_directory} COMPONENT client)
 
 include(CMakePackageConfigHelpers)
-write_basic_package_version_file(decree-config-version.cmake COMPATIBILITY SameMinorVersion)
+write_basic_package_version_file(decree-config-version.cmake COMPATIBILITY SameMajorVersion)
 install(FILES package/decree-config.cmake ${CMAKE_CURRENT_BINARY_DIR}/decree-config-version.cmake
         DESTINATION ${package_directory} COMPONENT client)
 

@@ -38,7 +38,7 @@ Operation::Kind Prepare(Request& request, const CallOptions& call, const ClientC
   if constexpr (std::is_same_v<Request, v1::TxnRequest>) {
     return kv::IsReadOnly(request) ? PrepareRead(request, call, core) : Operation::Kind::kWrite;
   } else if constexpr (std::is_same_v<Request, v1::OutcomeRequest>) {
-    return request.settle() ? Operation::Kind::kRepeatable : Operation::Kind::kRead;
+    return request.settle() || request.close() ? Operation::Kind::kRepeatable : Operation::Kind::kRead;
   } else if constexpr (requires { request.freshness(); }) {
     return PrepareRead(request, call, core);
   } else {
@@ -120,9 +120,15 @@ void Client::GiveUp(const CallStatus& failure) {
   if (!core_->IsForked()) core_->Release(detail.session(), detail.number());
 }
 
+CallHandle Client::StartNodeStatus(size_t endpoint, Callback<v1::NodeStatusResponse> done, const CallOptions& options) {
+  if (done != nullptr) return rpc::StartAt(core_, endpoint, v1::NodeStatusRequest(), std::move(done), options);
+  core_->Report(absl::InvalidArgumentError("status: the callback is empty, so the request was not sent"));
+  return {};
+}
+
 Future<v1::NodeStatusResponse> Client::AsyncNodeStatus(size_t endpoint, const CallOptions& options) {
   return Future<v1::NodeStatusResponse>::Of(
-      [&](auto done) { return rpc::StartAt(core_, endpoint, v1::NodeStatusRequest(), std::move(done), options); });
+      [&](auto done) { return StartNodeStatus(endpoint, std::move(done), options); });
 }
 
 Result<v1::ReadBackupResponse> Client::ReadBackup(size_t endpoint, v1::ReadBackupRequest request,

@@ -84,9 +84,9 @@ Result<std::optional<v1::RangeResponse>> RangeReader::Next() {
   is_done_ = !rpc::ContinueWithinLimit(page, rest_);
   if (!is_done_ && stream_ == nullptr) {
     const ClientOptions& options = client_.options();
-    v1::KV::Stub& stub = client_.core_->StubOf(streams_++ % options.endpoints.size());
+    const std::shared_ptr<rpc::EndpointStubs> stubs = client_.core_->StubsOf(streams_++ % options.endpoints.size());
     const Duration patience = std::min(options.attempt_timeout, options_.timeout.value_or(options.timeout));
-    stream_ = std::make_unique<Stream>(stub, rest_, std::min(patience, rpc::kTimeoutMax), options_.stop);
+    stream_ = std::make_unique<Stream>(stubs->kv, rest_, std::min(patience, rpc::kTimeoutMax), options_.stop);
   }
   return std::optional(std::move(page));
 }

@@ -9,6 +9,7 @@
 #include "paxos/node/replay.h"
 #include "rpc/backup/backup_file.h"
 #include "rpc/directory/data_directory.h"
+#include "rpc/directory/legacy_upgrade.h"
 
 namespace decree::rpc {
 namespace {
@@ -45,6 +46,7 @@ Status WriteBackup(const kv::BackupReader& state, const std::string& cluster, co
 }  // namespace
 
 StatusOr<std::string> BackUpDirectory(const ServerOptions& server, const std::string& file, paxos::FileSystem& files) {
+  RETURN_IF_ERROR(CheckUpgraded(server, files));
   const StatusOr<std::unique_ptr<paxos::SegmentLog>> log = OpenDataDirectory(server, files, nullptr);
   // This may be all that is left, and then the store alone is better than nothing.
   if (!log.ok() && !absl::IsDataLoss(log.status())) return log.status();

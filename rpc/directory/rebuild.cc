@@ -15,9 +15,9 @@ namespace {
 
 constexpr Duration kAnswerWithin = Seconds(5);
 
-std::vector<std::string> KnownEndpoints(const paxos::LogIdentity& self) {
+std::vector<std::string> KnownEndpoints(const paxos::LogIdentity& self, const paxos::Configuration& members) {
   std::vector<std::string> endpoints;
-  for (const paxos::Member& member : self.first_known().members) {
+  for (const paxos::Member& member : members.members) {
     if (member.id != self.node) endpoints.push_back(member.client_address);
   }
   return endpoints;
@@ -52,15 +52,15 @@ std::string WhyNoSource(const v1::NodeStatusResponse& status, const paxos::LogId
   return has_state ? "" : StrCat("n", node, " has not got it");
 }
 
-StatusOr<v1::Member> FindStateOfOthers(const paxos::LogIdentity& self, paxos::Slot slot,
-                                       const std::vector<std::string>& endpoints) {
+Status FindStateOfOthers(const paxos::LogIdentity& self, const paxos::Configuration& members, paxos::Slot slot,
+                         const std::vector<std::string>& endpoints) {
   std::string answers;
-  for (const std::string& endpoint : endpoints.empty() ? KnownEndpoints(self) : endpoints) {
+  for (const std::string& endpoint : endpoints.empty() ? KnownEndpoints(self, members) : endpoints) {
     ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
                      Client::Create({.endpoints = {endpoint}, .timeout = kAnswerWithin, .sessions = false}));
     const StatusOr<v1::NodeStatusResponse> status = client->NodeStatus(0);
     const std::string reason = status.ok() ? WhyNoSource(*status, self, slot) : std::string(status.status().message());
-    if (reason.empty()) return *FindMember(*status, self.node.value());
+    if (reason.empty()) return OkStatus();
     answers += StrCat("; ", endpoint, ": ", reason);
   }
   return absl::FailedPreconditionError(StrCat("no other node could give it its state", answers,
@@ -83,27 +83,21 @@ StatusOr<std::string> RebuildStore(const ServerOptions& server, paxos::FileSyste
   }
   const paxos::Slot needed = std::max(found.trim_point, log->identity().founding.restored.slot);
   const bool is_log_whole = needed == paxos::kNoSlot;
-  std::string where;
   if (!is_log_whole) {
-    const StatusOr<v1::Member> known = find_state(log->identity(), needed);
+    const paxos::Configuration& members =
+        found.members.has_value() ? found.members->configuration : log->identity().first_known();
+    const Status known = find_state(log->identity(), members, needed);
     if (!known.ok()) {
-      return absl::FailedPreconditionError(StrCat(
-          server.data, ": its log no longer goes back to the beginning, and ", std::string(known.status().message()),
-          ". Nothing was changed, for this may be the last copy. If it is, `decreed backup` saves it"));
-    }
-    // Without its state it knows no later ones.
-    const paxos::Member& first = *log->identity().first_known().Find(self);
-    if (known->client_address() != first.client_address || known->peer_address() != first.peer_address) {
-      where = StrCat(" Until then it needs `--listen-client ", known->client_address(), " --listen-peer ",
-                     known->peer_address(), "`, for it has moved.");
+      return absl::FailedPreconditionError(
+          StrCat(server.data, ": its log no longer goes back to the beginning, and ", std::string(known.message()),
+                 ". Nothing was changed, for this may be the last copy. If it is, `decreed backup` saves it"));
     }
   }
   RETURN_IF_ERROR(kv::StoreHome::Abandon(files, StorePath(server.data),
                                          is_log_whole ? kv::StoreHome::Next::kEmpty : kv::StoreHome::Next::kNone));
   return StrCat(
       "The state is gone. When it is started, n", self.value(), " ",
-      is_log_whole ? "builds it anew from its log." : "takes in that of another node, and serves nothing before.",
-      where);
+      is_log_whole ? "builds it anew from its log." : "takes in that of another node, and serves nothing before.");
 }
 
 }  // namespace decree::rpc

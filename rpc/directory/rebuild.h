@@ -14,14 +14,15 @@
 
 namespace decree::rpc {
 
-// Finds another node that could give this one its state, which must not end before `slot`. Returns this node as that
-// one knows it.
-using FindState = std::function<StatusOr<v1::Member>(const paxos::LogIdentity& self, paxos::Slot slot)>;
+// Finds another node that could give this one its state, which must not end before `slot`. `members` is the newest
+// configuration that this node knows.
+using FindState =
+    std::function<Status(const paxos::LogIdentity& self, const paxos::Configuration& members, paxos::Slot slot)>;
 // Why the node that says so could not; empty if it could.
 std::string WhyNoSource(const v1::NodeStatusResponse& status, const paxos::LogIdentity& self, paxos::Slot slot);
-// Asks the members that run. `endpoints`: where they are; if empty, where they were when this node was formatted.
-StatusOr<v1::Member> FindStateOfOthers(const paxos::LogIdentity& self, paxos::Slot slot,
-                                       const std::vector<std::string>& endpoints);
+// Asks the members that run. `endpoints`: where they are; if empty, their addresses in `members`.
+Status FindStateOfOthers(const paxos::LogIdentity& self, const paxos::Configuration& members, paxos::Slot slot,
+                         const std::vector<std::string>& endpoints);
 
 // Text for the operator, on success. kFailedPrecondition if the log must not be trusted either, or nobody has the
 // state: `find_state` is asked where the log alone would not do.

@@ -14,6 +14,7 @@ add_library(decree_rpc_kv STATIC
   pipeline_service.cc
   reader.cc
   request_batch.cc
+  restore_jump.cc
   scans.cc
   transactions.cc
   waiting_room.cc

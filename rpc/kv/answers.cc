@@ -308,4 +308,19 @@ Failure RefusalOf(const v1::CommandResult& result) {
   }
 }
 
+bool IsVerdict(const Failure& failure) {
+  switch (failure.detail.reason()) {
+    case v1::ErrorDetail::REASON_GUARD:
+    case v1::ErrorDetail::REASON_NOT_A_NUMBER:
+    case v1::ErrorDetail::REASON_OUT_OF_BOUNDS:
+    case v1::ErrorDetail::REASON_OVER_BUDGET:
+    case v1::ErrorDetail::REASON_NUMBER_REUSED:
+    case v1::ErrorDetail::REASON_SETTLED:
+    case v1::ErrorDetail::REASON_BELOW_FLOOR:
+      return true;
+    default:
+      return false;
+  }
+}
+
 }  // namespace decree::rpc

@@ -56,5 +56,8 @@ void TellRecords(const v1::CommandResult&, Records records, Response& response) 
 Failure NoRoomForRead();
 // Turns a refusal by the state machine into an error for the client.
 Failure RefusalOf(const v1::CommandResult& result);
+// Whether the failure comes from the state machine and holds for every copy of the request. Any other failure says
+// nothing about an earlier copy, which may still be applied.
+bool IsVerdict(const Failure& failure);
 
 }  // namespace decree::rpc

@@ -17,8 +17,10 @@ uint64_t OldestToKeep(const kv::StateMachine& machine, paxos::LogTime now, const
   const kv::State& state = machine.state();
   const auto time = static_cast<uint64_t>(limits.time.count());
   uint64_t oldest = now.value() > time ? machine.RevisionAt(paxos::LogTime(now.value() - time)) : 0;
-  const uint64_t too_many = state.revision - std::min(state.revision, limits.revisions);
-  if (too_many >= state.oldest + limits.revisions / kSlack) oldest = std::max(oldest, too_many);
+  const auto before = [&](uint64_t writes) { return machine.jumps().CountBack(state.revision, writes); };
+  if (before(limits.revisions + limits.revisions / kSlack) >= state.oldest) {
+    oldest = std::max(oldest, before(limits.revisions));
+  }
   return oldest;
 }
 

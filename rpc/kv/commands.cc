@@ -219,11 +219,14 @@ Status Check(const v1::Command& command) {
   }
   switch (command.operation_case()) {
     case v1::Command::kOpenSession:
+      if (!command.open_session().has_limits()) return absl::InvalidArgumentError("a new session needs its limits");
       if (command.session() == 0) return OkStatus();
       return absl::InvalidArgumentError("a session's id is given to it, not chosen; leave it out");
     case v1::Command::kCompact:
       if (command.session() == 0) return OkStatus();
       return absl::InvalidArgumentError("a compaction belongs to no session; leave it out");
+    case v1::Command::kJump:
+      return absl::InvalidArgumentError("only the leader itself proposes a revision jump");
     case v1::Command::kCloseSession:
       if (command.session() != 0) return OkStatus();
       return absl::InvalidArgumentError("the session to close is not given");

@@ -45,13 +45,14 @@ constexpr bool kWritesValues =
 // ---- Methods ----
 
 KvService::KvService(EventLoop& loop, Methods& methods, paxos::Node& node, kv::StateMachine& machine,
-                     Forwarder& forwarder, const Bounds& bounds)
+                     Forwarder& forwarder, const Bounds& bounds, bool must_jump)
     : loop_(loop),
       node_(node),
       machine_(machine),
       admission_(bounds.admission),
       forwarded_(bounds.forwarded),
-      leadership_(loop, node),
+      jump_(loop, node, machine, must_jump),
+      leadership_(loop, node, jump_),
       room_(loop, node.hand_over_max()),
       writer_(loop, node, machine, leadership_, room_, forwarder, bounds.queue_delay),
       reader_(loop, node, machine, leadership_, room_),
@@ -132,6 +133,8 @@ void KvService::BeforeTurn() {
 }
 
 void KvService::AfterTurn() {
+  has_seen_leader_ = has_seen_leader_ || leadership_.Leader() != paxos::kNoNode;
+  jump_.ProposeIfPending();
   reader_.AfterTurn();
   writer_.AfterTurn();
   pipelines_.Flush();
@@ -146,6 +149,11 @@ void KvService::Close() {
   reader_.Close();
   room_.TryAll();
   ClosePipelines();
+}
+
+bool KvService::IsReady() const {
+  return has_seen_leader_ && leadership_.MayServe() && !leadership_.LacksUsableStore() && leadership_.MayHelpSoon() &&
+         !leadership_.IsJumpPending();
 }
 
 std::vector<std::string> KvService::Problems() const {
@@ -265,7 +273,8 @@ void KvService::BringRecords(const CallPtr<Request, Response>& call, const v1::C
 bool KvService::HasRecords(const v1::CommandResult& result) const {
   const v1::CommandResult& telling = kv::Telling(result);
   const uint64_t needed = telling.previous_revision() != 0 ? telling.previous_revision() : telling.revision();
-  return machine_.state().epoch == result.store_epoch() && machine_.state().revision >= needed;
+  return leadership_.MayServe() && machine_.state().epoch == result.store_epoch() &&
+         machine_.state().revision >= needed;
 }
 
 void KvService::OnForwarded(PeerService::ForwardedCall call) {
@@ -370,7 +379,7 @@ void KvService::Serve(TxnCall call) {
 }
 
 void KvService::Serve(OutcomeCall call) {
-  if (call->request().settle()) return ServeWrite(call, MakeCommand(call->request()));
+  if (call->request().settle() || call->request().close()) return ServeWrite(call, MakeCommand(call->request()));
   const v1::OutcomeRequest& request = call->request();
   const std::optional<Duration> time_left = LetIn(*call, Check(request));
   if (!time_left.has_value()) return;

@@ -16,6 +16,7 @@
 #include "rpc/kv/leadership.h"
 #include "rpc/kv/pipeline_service.h"
 #include "rpc/kv/reader.h"
+#include "rpc/kv/restore_jump.h"
 #include "rpc/kv/scans.h"
 #include "rpc/kv/waiting_room.h"
 #include "rpc/kv/writer.h"
@@ -41,9 +42,9 @@ class KvService {
   };
 
   // All references must outlive the service, and `bounds` also the node. The service is offered at the port that has
-  // these methods.
+  // these methods. `must_jump`: see restore_jump.h.
   KvService(EventLoop& loop, Methods& methods, paxos::Node& node, kv::StateMachine& machine, Forwarder& forwarder,
-            const Bounds& bounds);
+            const Bounds& bounds, bool must_jump = false);
 
   // Serves a write that another node has forwarded.
   void OnForwarded(PeerService::ForwardedCall call);
@@ -57,6 +58,9 @@ class KvService {
   void Close();
   // Whether requests have arrived that were not admitted yet.
   bool has_unserved() const { return pipelines_.has_unserved(); }
+  // Whether this node has a usable store and reaches a quorum, so that a load balancer should send it requests. An
+  // election does not change it.
+  bool IsReady() const;
   uint64_t stale_reads() const { return reader_.stale_reads(); }
   v1::WriteCounts write_counts() const { return writer_.Counts(); }
   // What is wrong, for the operator.
@@ -128,6 +132,7 @@ class KvService {
   kv::StateMachine& machine_;
   Admission& admission_;
   Admission& forwarded_;
+  RestoreJump jump_;
   Leadership leadership_;
   WaitingRoom room_;
   Writer writer_;
@@ -136,6 +141,7 @@ class KvService {
   Scans scans_;
   PipelineService pipelines_;
   uint64_t leadership_changes_ = 0;
+  bool has_seen_leader_ = false;
 };
 
 }  // namespace decree::rpc

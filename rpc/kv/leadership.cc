@@ -20,6 +20,10 @@ NodeId Leadership::LiveLeader() const {
 
 bool Leadership::MayHelpSoon() const { return !replica().is_halted() && !replica().IsCutOff(loop_.Now()); }
 
+bool Leadership::LacksUsableStore() const {
+  return (replica().takes_part() && !MayServe()) || (!IsOwn() && replica().IsHeldBackByDisk());
+}
+
 uint64_t Leadership::ClusterId() const {
   if (cluster_id_ == 0) cluster_id_ = replica().meeting().ClusterId();
   return cluster_id_;
@@ -42,6 +46,7 @@ std::string Leadership::WhyNoLeader() const {
     return HearsNoQuorum(replica());
   }
   const NodeId leader = replica().leader();
+  if (leader != paxos::kNoNode && IsJumpPending()) return "the restored cluster has not advanced its revision yet";
   if (leader == self()) return StrCat("no leader: ", Name(), " is handing leadership over; ask another node");
   if (leader == paxos::kNoNode) {
     return StrCat("no leader: ", Name(), " hears a quorum of the cluster, but no leader; ask another node");
@@ -53,7 +58,7 @@ Failure Leadership::NoLeader(const char* verdict) const { return AskAnother(StrC
 
 Failure Leadership::NotConfirmed() const {
   const NodeId leader = replica().leader();
-  if (leader == paxos::kNoNode) {
+  if (leader == paxos::kNoNode || IsJumpPending()) {
     return AskAnother(StrCat(WhyNoLeader(), kNotServed, MayServe() ? kStaleWouldBe : ""));
   }
   if (leader == self())
@@ -93,6 +98,12 @@ Failure Leadership::NoMember() const {
   return AskAnother(StrCat(Name(), " serves nothing: ", replica().Obstacles().front()));
 }
 
+Failure Leadership::NoUsableStore(const char* verdict) const {
+  if (!MayServe()) return AskAnother(StrCat(NoMember().text, verdict));
+  return AskAnother(
+      StrCat(Name(), " is behind and cannot catch up, because its disk is full; ask another node", verdict));
+}
+
 Failure Leadership::NotUpgraded(uint32_t needed) const {
   Failure failure = NotExecuted(
       StatusCode::FAILED_PRECONDITION,
@@ -105,7 +116,7 @@ Failure Leadership::NotUpgraded(uint32_t needed) const {
 Failure Leadership::Alarm() const {
   const std::vector<std::string> alarms = replica().alarms().Texts();
   return NotExecuted(StatusCode::FAILED_PRECONDITION,
-                     StrCat("an alarm stops all writes", kNotCarriedOut, alarms.empty() ? "" : ": " + alarms.front()));
+                     StrCat("an alarm stops all writes", alarms.empty() ? "" : ": " + alarms.front(), kNotCarriedOut));
 }
 
 Failure Leadership::DiskFull(paxos::Room needed) const {

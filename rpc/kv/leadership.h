@@ -7,18 +7,24 @@
 
 #include "paxos/node/node.h"
 #include "rpc/failure.h"
+#include "rpc/kv/restore_jump.h"
 #include "rpc/loop/event_loop.h"
 
 namespace decree::rpc {
 
 class Leadership {
  public:
-  // `loop` and `node` must outlive this object.
-  Leadership(const EventLoop& loop, const paxos::Node& node) : loop_(loop), node_(node) {}
+  // All references must outlive this object.
+  Leadership(const EventLoop& loop, const paxos::Node& node, const RestoreJump& jump)
+      : loop_(loop), node_(node), jump_(jump) {}
 
   bool IsOwn() const { return replica().role() == paxos::Role::kLeader; }
   // A leader that is handing over still leads, but proposes nothing more.
-  bool MayPropose() const { return IsOwn() && !replica().proposer().is_closed(); }
+  bool MayPropose() const { return IsOwn() && !replica().proposer().is_closed() && !IsJumpPending(); }
+  // A restored cluster serves no request that needs a leader until its revision has jumped.
+  bool IsJumpPending() const { return jump_.is_pending(); }
+  // Whether this node's store is wrong, missing or stuck behind the others, so that clients must use another node.
+  bool LacksUsableStore() const;
   paxos::NodeId self() const { return replica().self().node; }
   // This node's name, such as "n1".
   std::string Name() const { return StrCat("n", self().value()); }
@@ -55,6 +61,8 @@ class Leadership {
   Failure LeaderTooOld() const;
   // The error for a stale read at a node that is no member.
   Failure NoMember() const;
+  // The error for a request at a node that `LacksUsableStore`.
+  Failure NoUsableStore(const char* verdict) const;
   // The error for a write that needs a higher feature level.
   Failure NotUpgraded(uint32_t needed) const;
   // An alarm stops all writes.
@@ -70,6 +78,7 @@ class Leadership {
 
   const EventLoop& loop_;
   const paxos::Node& node_;
+  const RestoreJump& jump_;
   mutable uint64_t cluster_id_ = 0;  // It never changes once it is known.
 };
 

@@ -65,6 +65,7 @@ class Reader::Read : public std::enable_shared_from_this<Read> {
   void Judge() {
     StopCatchingUp();
     if (reader_.HasForeignToken(request_)) return FailForToken();
+    if (reader_.AwaitsJump(request_)) return;
     const ReadVerdict verdict = JudgeRead(request_.demand, reader_.node_, reader_.revision());
     switch (verdict.step) {
       case ReadVerdict::Step::kRead:
@@ -84,7 +85,8 @@ class Reader::Read : public std::enable_shared_from_this<Read> {
  private:
   void AskLeader() {
     if (reader_.node_.IsLogHanging()) return Fail(leadership_.DiskHangs());
-    if (leadership_.LiveLeader() == paxos::kNoNode) return WaitForLeader();
+    if (leadership_.LacksUsableStore() && !behind_.has_value()) return Fail(leadership_.NoUsableStore(kNotServed));
+    if (leadership_.LiveLeader() == paxos::kNoNode || leadership_.IsJumpPending()) return WaitForLeader();
     if (!request_.may_ask && leadership_.Leader() != leadership_.self()) {
       return behind_.has_value() ? WaitForLeader() : Fail(leadership_.NotLeading(""));
     }
@@ -163,13 +165,17 @@ bool Reader::HasForeignToken(const ReadRequest& request) const {
   return request.cluster.has_value() && leadership_.MayServe() && *request.cluster != leadership_.ClusterTag();
 }
 
+bool Reader::AwaitsJump(const ReadRequest& request) const {
+  return leadership_.IsJumpPending() && !IsLocal(request.demand.mode);
+}
+
 Assurance Reader::Assure(const ReadRequest& request, const ReadVerdict& verdict) {
   if (IsLocal(request.demand.mode)) ++stale_reads_;
   return {.mode = request.demand.mode, .staleness = verdict.staleness};
 }
 
 std::optional<Assurance> Reader::MayReadNow(const ReadRequest& request) {
-  if (HasForeignToken(request)) return std::nullopt;
+  if (HasForeignToken(request) || AwaitsJump(request)) return std::nullopt;
   const ReadVerdict verdict = JudgeRead(request.demand, node_, revision());
   return verdict.step == ReadVerdict::Step::kRead ? std::optional(Assure(request, verdict)) : std::nullopt;
 }

@@ -73,6 +73,7 @@ class Reader {
 
   uint64_t revision() const { return machine_.state().revision; }
   bool HasForeignToken(const ReadRequest& request) const;
+  bool AwaitsJump(const ReadRequest& request) const;
   Assurance Assure(const ReadRequest& request, const ReadVerdict& verdict);
 
   EventLoop& loop_;

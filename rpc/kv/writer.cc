@@ -35,13 +35,6 @@ constexpr Duration kTellOverloadFor = Seconds(5);
 // For so long after the line has refused a write, large ones may be refused unread. That does not prolong it.
 constexpr Duration kShedUnreadFor = Seconds(2);
 
-// Whether this is the state machine's verdict on the request, which holds for all its copies.
-bool IsVerdict(const Failure& failure) {
-  if (failure.detail.reason() == v1::ErrorDetail::REASON_SESSION_UNKNOWN) return false;
-  return failure.code == StatusCode::INVALID_ARGUMENT || failure.code == StatusCode::FAILED_PRECONDITION ||
-         failure.code == StatusCode::ABORTED;
-}
-
 Failure ShedFailure(const Leadership& leadership, const char* why) {
   Failure failure =
       Overloaded(StrCat("too many writes are waiting at ", leadership.Name(), ", and ", why, kNotCarriedOut));
@@ -146,6 +139,9 @@ class Writer::Write final : public WriteLine::Job, public std::enable_shared_fro
       Fail(leadership.Closing());
     } else if (waiters_.empty()) {
       Finish();
+    } else if (leadership.LacksUsableStore()) {
+      // The response would be filled from this node's store.
+      Fail(leadership.NoUsableStore(kNotCarriedOut));
     } else if (!has_leader) {
       WaitForLeader();
     } else if (level_ > leadership.Level()) {

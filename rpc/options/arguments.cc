@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <functional>
 #include <iostream>
 #include <memory>
 #include <numeric>
@@ -13,6 +14,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "absl/strings/ascii.h"
 #include "rpc/options/checks.h"
 #include "rpc/options/help_format.h"
 
@@ -182,10 +184,19 @@ class Arrangement {
   std::vector<std::string> words_;
 };
 
-// What CLI11 would do otherwise: it takes -1 for the largest number.
+// What CLI11 would do otherwise: it takes -1 for the largest number, and 0100 for an octal one.
 void CheckNumbers(CLI::App& app) {
+  const auto strip_zeros = [](std::string& text) {
+    const size_t first = text.starts_with('-') ? 1 : 0;
+    while (text.size() > first + 1 && text[first] == '0' &&
+           absl::ascii_isdigit(static_cast<unsigned char>(text[first + 1])))
+      text.erase(first, 1);
+    return std::string();
+  };
   for (CLI::Option* const option : app.get_options([](CLI::Option*) { return true; })) {
-    if (option->get_type_name() == "UINT") option->check(AtLeast(0).description(""));
+    const std::string type = option->get_type_name();
+    if (type == "UINT") option->check(AtLeast(0).description(""));
+    if (type.starts_with("UINT") || type.starts_with("INT")) option->transform(CLI::Validator(strip_zeros, ""));
   }
 }
 
@@ -225,6 +236,16 @@ void Prepare(CLI::App& app, const std::shared_ptr<HelpFormat>& format) {
   for (CLI::App* const command : app.get_subcommands([](const CLI::App*) { return true; })) Prepare(*command, format);
 }
 
+void FindReplacedValues(const CLI::App& app, std::vector<std::string>& warnings) {
+  for (const CLI::Option* const option : app.get_options()) {
+    const CLI::results_t& values = option->results();
+    const bool takes_last = option->get_multi_option_policy() == CLI::MultiOptionPolicy::TakeLast;
+    if (!takes_last || std::ranges::adjacent_find(values, std::not_equal_to()) == values.end()) continue;
+    warnings.push_back(StrCat(option->get_name(), " is given ", values.size(), " times; only the last value is used"));
+  }
+  for (const CLI::App* const command : app.get_subcommands({})) FindReplacedValues(*command, warnings);
+}
+
 // Whoever read it has seen enough.
 bool IsNobodyReading(int file) {
   pollfd state{.fd = file, .events = POLLOUT, .revents = 0};
@@ -239,7 +260,7 @@ StatusOr<std::vector<std::string>> ArrangeArguments(const CLI::App& app, const s
   return arrangement.InOrder();
 }
 
-void ParseArguments(CLI::App& app, const std::vector<std::string>& arguments) {
+std::vector<std::string> ParseArguments(CLI::App& app, const std::vector<std::string>& arguments) {
   StatusOr<std::vector<std::string>> arranged = ArrangeArguments(app, arguments);
   if (!arranged.ok()) throw CLI::ParseError(std::string(arranged.status().message()), kWrongUsage);
   Prepare(app, std::make_shared<HelpFormat>());
@@ -247,12 +268,17 @@ void ParseArguments(CLI::App& app, const std::vector<std::string>& arguments) {
   // CLI11 expects them in reverse order.
   std::reverse(arranged->begin(), arranged->end());
   app.parse(*std::move(arranged));
+  std::vector<std::string> warnings;
+  FindReplacedValues(app, warnings);
+  return warnings;
 }
 
 std::optional<int> ParseArguments(CLI::App& app, int argc, char** argv) {
   OpenStandardFiles();
   try {
-    ParseArguments(app, std::vector<std::string>(argv + 1, argv + argc));
+    for (const std::string& warning : ParseArguments(app, std::vector<std::string>(argv + 1, argv + argc))) {
+      std::cerr << app.get_name() << ": warning: " << warning << '\n';
+    }
   } catch (const CLI::Success& done) {
     return FinishOutput(app.get_name(), app.exit(done, std::cout, std::cerr));
   } catch (const CLI::ParseError& error) {

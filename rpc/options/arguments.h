@@ -26,8 +26,9 @@ inline constexpr int kWrongUsage = 2;
 // The arguments in that order. kInvalidArgument if one of them is unknown or lacks its value.
 StatusOr<std::vector<std::string>> ArrangeArguments(const CLI::App& app, const std::vector<std::string>& arguments);
 
-// Parses the arguments. Throws CLI::Error, like `app.parse`.
-void ParseArguments(CLI::App& app, const std::vector<std::string>& arguments);
+// Parses the arguments, and returns a warning for each option whose last value has replaced a different one. Throws
+// CLI::Error, like `app.parse`.
+std::vector<std::string> ParseArguments(CLI::App& app, const std::vector<std::string>& arguments);
 // Returns nothing if the program may go on, otherwise its exit code: 0 after --help or --version, and 2 after an error.
 std::optional<int> ParseArguments(CLI::App& app, int argc, char** argv);
 

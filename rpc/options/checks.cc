@@ -79,13 +79,20 @@ CLI::Validator Address() {
   return CLI::Validator([](const std::string& text) { return AddressProblem(text); }, kAddressForm);
 }
 
+CLI::Option* OnlyOnce(CLI::Option* option) {
+  const auto check = [option](const std::string& value) -> std::string {
+    return value == option->results().front() ? "" : "it is given more than once; give one value for each command";
+  };
+  return option->check(CLI::Validator(check, ""));
+}
+
 CLI::Option* AddNode(CLI::App& app, const std::string& name, uint32_t& node, const std::string& what) {
   const auto take_number = [](std::string& text) -> std::string {
     std::string number = text.substr(text.starts_with('n') ? 1 : 0);
     if (!Between(1, UINT32_MAX)(number).empty()) {
       return StrCat("\"", text, "\" is no node; give its name or number, such as n2 or 2");
     }
-    text = number;
+    text = number.substr(number.find_first_not_of('0'));
     return {};
   };
   return app.add_option(name, node, what)->transform(CLI::Validator(take_number, ""));

@@ -19,6 +19,8 @@ CLI::Validator OneOf(const std::vector<std::string>& allowed);
 // An address that can be called (host_port.h).
 inline constexpr char kAddressForm[] = "HOST:PORT";
 CLI::Validator Address();
+// Rejects different values for an option of which dropping one would change which keys are written.
+CLI::Option* OnlyOnce(CLI::Option* option);
 // The number of a node, or its name as `decree status` has it: 2 or n2.
 CLI::Option* AddNode(CLI::App& app, const std::string& name, uint32_t& node, const std::string& what);
 

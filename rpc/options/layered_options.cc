@@ -85,12 +85,13 @@ CLI::Option* LayeredOptions::AddSwitch(const std::string& name, bool& value, con
   return Register(option->default_str(value ? "on" : "off")->check(OneOf({"on", "off"})), name, false);
 }
 
-void LayeredOptions::Retire(const std::string& name) {
+void LayeredOptions::Deprecate(const std::string& name, CLI::Option* successor, std::string unit) {
   const auto ignore = [](const std::string&) {};
-  retired_[name] = app_.add_option_function<std::string>("--" + name, ignore)
-                       ->group("")
-                       ->envname(EnvironmentName(name))
-                       ->take_last();
+  CLI::Option* const option = app_.add_option_function<std::string>("--" + name, ignore)
+                                  ->group("")
+                                  ->envname(EnvironmentName(name))
+                                  ->take_last();
+  deprecated_[name] = {.option = option, .successor = successor, .unit = std::move(unit)};
 }
 
 std::string LayeredOptions::EnvironmentName(const std::string& name) const {
@@ -113,19 +114,21 @@ std::optional<int> LayeredOptions::Parse(const std::vector<std::string>& argumen
                                          std::ostream& err) {
   arguments_ = arguments;
   try {
-    ParseArguments(app_, arguments);
+    const std::vector<std::string> warnings = ParseArguments(app_, arguments);
     const bool has_commands = !app_.get_subcommands([](const CLI::App*) { return true; }).empty();
     if (has_commands && app_.get_subcommands().empty())
       return Refuse("a command must be given; --help lists them", err);
     for (const Status& read : {CheckEnvironment(), ReadFile()}) {
       if (!read.ok()) return Refuse(std::string(read.message()), err);
     }
+    ApplyDeprecated();
+    for (const std::string& warning : warnings) err << app_.get_name() << ": warning: " << warning << '\n';
   } catch (const CLI::Success& done) {
     return app_.exit(done, out, err);
   } catch (const CLI::ParseError& error) {
     return Refuse(error.what(), err);
   }
-  WarnOfRetired(err);
+  WarnOfDeprecated(err);
   WarnOfUnknownEnvironment(err);
   return std::nullopt;
 }
@@ -146,8 +149,9 @@ Status LayeredOptions::ReadFile() {
   if (file_.empty()) return OkStatus();
   ASSIGN_OR_RETURN(const std::vector<TomlSetting> settings, ReadTomlFile(file_));
   for (const TomlSetting& setting : settings) {
-    if (const auto retired = retired_.find(setting.name); retired != retired_.end()) {
-      retired->second->add_result(setting.values);
+    if (const auto old = deprecated_.find(setting.name); old != deprecated_.end()) {
+      lines_[setting.name] = setting.line;
+      if (old->second.option->count() == 0) old->second.option->add_result(setting.values);
       continue;
     }
     const Entry* const entry = Find(setting.name);
@@ -170,10 +174,39 @@ Status LayeredOptions::ReadFile() {
   return OkStatus();
 }
 
-void LayeredOptions::WarnOfRetired(std::ostream& err) const {
-  for (const auto& [name, option] : retired_) {
-    if (option->count() == 0) continue;
-    err << app_.get_name() << ": warning: --" << name << " is not needed any more, and is ignored\n";
+void LayeredOptions::ApplyDeprecated() {
+  for (const auto& [name, old] : deprecated_) {
+    if (old.successor == nullptr || old.option->count() == 0) continue;
+    const std::string& new_name = old.successor->get_lnames().front();
+    if (LayerOf(name) <= LayerOf(new_name)) continue;
+    old_names_[new_name] = name;
+    old.successor->clear();
+    old.successor->add_result(old.option->results().back() + old.unit);
+    old.successor->run_callback();
+  }
+}
+
+void LayeredOptions::WarnOfDeprecated(std::ostream& err) const {
+  std::string advice;
+  for (const auto& [name, old] : deprecated_) {
+    if (old.option->count() == 0) continue;
+    advice += StrCat(advice.empty() ? "--" : "; --", name,
+                     old.successor == nullptr ? " is not needed any more, and is ignored"
+                                              : StrCat(" is deprecated, write ", old.successor->get_name(), " ",
+                                                       old.option->results().back(), old.unit));
+  }
+  if (!advice.empty()) err << app_.get_name() << ": warning: " << advice << '\n';
+}
+
+bool LayeredOptions::LacksUnit(const Entry& entry) {
+  return entry.with_unit != nullptr && entry.option->count() > 0 && !HasUnit(entry.option->results().back());
+}
+
+void LayeredOptions::WarnOfMissingUnits(std::ostream& err) const {
+  for (const Entry& entry : entries_) {
+    if (!LacksUnit(entry) || entry.option->results().back() == "0") continue;
+    err << app_.get_name() << ": warning: --" << entry.name << ' ' << entry.option->results().back()
+        << " has no unit and is read as " << entry.with_unit() << "; it is " << SourceOf(entry) << '\n';
   }
 }
 
@@ -181,7 +214,7 @@ void LayeredOptions::WarnOfUnknownEnvironment(std::ostream& err) const {
   std::set<std::string> known(foreign_.begin(), foreign_.end());
   known.insert(EnvironmentName("config"));
   for (const Entry& entry : entries_) known.insert(EnvironmentName(entry.name));
-  for (const auto& [name, option] : retired_) known.insert(EnvironmentName(name));
+  for (const auto& [name, old] : deprecated_) known.insert(EnvironmentName(name));
   for (char** variable = environ; variable != nullptr && *variable != nullptr; ++variable) {
     const std::string_view text(*variable);
     if (text.substr(0, prefix_.size()) != prefix_) continue;
@@ -194,16 +227,30 @@ void LayeredOptions::WarnOfUnknownEnvironment(std::ostream& err) const {
 
 // ---- Telling ----
 
-std::string LayeredOptions::SourceOf(const Entry& entry) const {
-  const std::string flag = "--" + entry.name;
+LayeredOptions::Layer LayeredOptions::LayerOf(const std::string& name) const {
+  const std::string flag = "--" + name;
   const bool is_flag = std::any_of(arguments_.begin(), arguments_.end(), [&](const std::string& word) {
     return word == flag || word.compare(0, flag.size() + 1, flag + "=") == 0;
   });
-  if (is_flag) return "set on the command line";
-  const std::string variable = EnvironmentName(entry.name);
-  if (IsSet(variable)) return StrCat("set in the environment, ", variable);
-  const auto line = lines_.find(entry.name);
-  if (line != lines_.end()) return StrCat("set in ", file_, ", line ", line->second);
+  if (is_flag) return Layer::kFlag;
+  if (IsSet(EnvironmentName(name))) return Layer::kEnvironment;
+  return lines_.contains(name) ? Layer::kFile : Layer::kDefault;
+}
+
+std::string LayeredOptions::SourceOf(const Entry& entry) const {
+  const auto old = old_names_.find(entry.name);
+  const std::string& name = old == old_names_.end() ? entry.name : old->second;
+  const std::string set = name == entry.name ? "set" : StrCat("set as ", name);
+  switch (LayerOf(name)) {
+    case Layer::kFlag:
+      return StrCat(set, " on the command line");
+    case Layer::kEnvironment:
+      return StrCat(set, " in the environment, ", EnvironmentName(name));
+    case Layer::kFile:
+      return StrCat(set, " in ", file_, ", line ", lines_.at(name));
+    case Layer::kDefault:
+      break;
+  }
   return "not set, and has its default";
 }
 
@@ -224,7 +271,9 @@ std::string LayeredOptions::TomlLineOf(const Entry& entry) const {
   const bool is_list = entry.option->get_items_expected_max() > 1;
   const bool is_set = entry.option->count() > 0;
   std::vector<std::string> values;
-  if (is_set) {
+  if (LacksUnit(entry)) {
+    values = {entry.with_unit()};
+  } else if (is_set) {
     values = entry.option->reduced_results();
   } else if (is_list) {
     // CLI11 prints the default of a list as [a,b].

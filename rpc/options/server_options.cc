@@ -10,6 +10,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "kv/history/removed_parts.h"
 #include "kv/limits.h"
 #include "rpc/channel_arguments.h"
 #include "rpc/host_port.h"
@@ -27,6 +28,8 @@ constexpr size_t kCommandOverheadBytes = 1024;
 // What a message may contain beside its largest entry: a page of others, and its own fields.
 constexpr size_t kMessageOverheadBytes = 2 << 20;
 constexpr uint64_t kBatchBytesLimit = 8 << 20;
+// A store reclaims space only in steps of kMergeGainBytesMin, so a smaller quota could stay exceeded for good.
+constexpr uint64_t kStoreQuotaBytesMin = 2 * kv::kMergeGainBytesMin;
 constexpr size_t kClusterNameBytesMax = 255;
 // A compare-and-swap holds two values.
 constexpr size_t kCommandBytesMax = 2 * kv::kValueBytesMax + kv::kKeyBytesMax + kCommandOverheadBytes;
@@ -80,7 +83,6 @@ void AddLimitOptions(LayeredOptions& all, ServerOptions& options) {
   all.BeginGroup("Limit options");
   all.AddBytes("batch-max", options.core.batch_bytes_max, "Maximum size of the commands in one log slot", 1024,
                kBatchBytesLimit);
-  all.Retire("slots-in-flight-max");
   all.AddBytes("pending-max", options.core.pending_bytes_max, "Maximum total size of the requests in flight", 1 << 20,
                uint64_t{1} << 40);
   all.Add("requests-max", options.requests_max,
@@ -124,7 +126,8 @@ void AddStorageOptions(LayeredOptions& all, ServerOptions& options) {
                "always continue",
                96 << 20, uint64_t{1} << 40);
   all.AddBytes("store-quota", options.store_bytes_max,
-               "Maximum size of the store on disk; 0 allows all space except the disk reserve", 0, uint64_t{1} << 50);
+               "Maximum size of the store on disk, at least 32MiB; 0 allows all space except the disk reserve", 0,
+               uint64_t{1} << 50);
   all.AddSwitch(
       "compaction", options.history.is_compacted,
       "Compact the key history automatically. With off, only `decree compact` does. The leader's setting applies");
@@ -165,6 +168,21 @@ void AddLoggingOptions(LayeredOptions& all, ServerOptions& options) {
   all.Add("log-files", options.log_file.files_max,
           "Number of files to keep in the log directory, including decreed.log")
       ->check(Between(1, 1000));
+}
+
+// The options of version 0.1.0.
+void AddDeprecatedOptions(LayeredOptions& all, CLI::App& app) {
+  all.Deprecate("heartbeat-ms", app.get_option("--heartbeat"), "ms");
+  all.Deprecate("election-timeout-min-ms", app.get_option("--election-timeout-min"), "ms");
+  all.Deprecate("election-timeout-max-ms", app.get_option("--election-timeout-max"), "ms");
+  all.Deprecate("lease-ms", app.get_subcommand("init")->get_option("--lease-time"), "ms");
+  all.Deprecate("batch-bytes-max", app.get_option("--batch-max"), "B");
+  all.Deprecate("pending-bytes-max", app.get_option("--pending-max"), "B");
+  all.Deprecate("segment-mib", app.get_option("--segment-size"), "MiB");
+  all.Deprecate("key-index-mib", app.get_option("--key-index"), "MiB");
+  all.Deprecate("record-cache-mib", app.get_option("--record-cache"), "MiB");
+  all.Deprecate("block-cache-mib", app.get_option("--block-cache"), "MiB");
+  all.Deprecate("slots-in-flight-max");
 }
 
 void AddServe(CLI::App& app) {
@@ -271,7 +289,7 @@ CLI::App* AddRebuild(CLI::App& app, std::vector<std::string>& endpoints) {
   rebuild
       ->add_option("--endpoints", endpoints,
                    "Client addresses of other members, separated by commas. Needed only if all of them have moved "
-                   "since this node was formatted")
+                   "while this node was stopped")
       ->delimiter(',')
       ->check(Address());
   rebuild->footer(
@@ -356,6 +374,11 @@ Status ServerOptions::Validate() const {
     return wrong("--segment-size: ", FormatBytes(log.segment_bytes), " is not allowed with --batch-max ",
                  FormatBytes(core.batch_bytes_max), "; allowed is ", FormatBytes(2 * largest), " or more");
   }
+  if (store_bytes_max != 0 && store_bytes_max < kStoreQuotaBytesMin) {
+    return wrong("--store-quota: ", FormatBytes(store_bytes_max),
+                 " is too small for the store to reclaim space; allowed is ", FormatBytes(kStoreQuotaBytesMin),
+                 " or more, or 0 for no quota");
+  }
   return core.Validate();
 }
 
@@ -430,6 +453,7 @@ CommandLine ParseCommandLine(const std::vector<std::string>& arguments, std::ost
   const CLI::App* const rebuild = AddRebuild(app, line.endpoints);
   const CLI::App* const backup = AddBackup(app, line.file);
   const CLI::App* const restore = AddRestore(app, line.init, line.file);
+  AddDeprecatedOptions(all, app);
 
   if (const std::optional<int> exit_code = all.Parse(arguments, out, err)) {
     line.exit_code = *exit_code;
@@ -440,6 +464,7 @@ CommandLine ParseCommandLine(const std::vector<std::string>& arguments, std::ost
     return line;
   };
   if (const Status status = line.server.Validate(); !status.ok()) return refuse(std::string(status.message()));
+  all.WarnOfMissingUnits(err);
   if (print_config) {
     line.action = CommandLine::Action::kPrintConfig;
     line.config = all.ToToml();

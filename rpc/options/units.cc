@@ -19,10 +19,11 @@ constexpr std::array<Unit, 5> kUnits = {{{"TiB", 40}, {"GiB", 30}, {"MiB", 20}, 
 
 }  // namespace
 
+bool HasUnit(const std::string& text) { return text.empty() || text.back() < '0' || text.back() > '9'; }
+
 StatusOr<Duration> ParseDuration(const std::string& text) {
-  const bool has_unit = text.empty() || text.back() < '0' || text.back() > '9';
   absl::Duration parsed;
-  if (!absl::ParseDuration(has_unit ? text : text + 's', &parsed) || parsed == absl::InfiniteDuration() ||
+  if (!absl::ParseDuration(HasUnit(text) ? text : text + 's', &parsed) || parsed == absl::InfiniteDuration() ||
       parsed == -absl::InfiniteDuration()) {
     return absl::InvalidArgumentError(StrCat("\"", text, "\" is no duration; write it like 100ms, 5s or 2m"));
   }

@@ -9,6 +9,9 @@
 
 namespace decree::rpc {
 
+// False if the text of a duration or size ends in a digit.
+bool HasUnit(const std::string& text);
+
 // "100ms", "1.5s", "2m30s" or "1h"; a number without a unit counts seconds. Errors say what is allowed.
 StatusOr<Duration> ParseDuration(const std::string& text);
 // The shortest text that stands for exactly this.

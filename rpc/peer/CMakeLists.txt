@@ -1,6 +1,7 @@
 # Streams from node to node.
 add_library(decree_rpc_peer STATIC
   ../leader_hint.cc
+  address_probe.cc
   codec.cc
   forwarder.cc
   peer_frame.cc
@@ -13,5 +14,4 @@ add_library(decree_rpc_peer STATIC
 )
 add_library(decree::rpc_peer ALIAS decree_rpc_peer)
 target_link_libraries(decree_rpc_peer
-  PUBLIC decree::rpc_loop decree::paxos_node decree_proto
-  PRIVATE decree::host_port)
+  PUBLIC decree::host_port decree::rpc_loop decree::paxos_node decree_proto)

@@ -204,6 +204,8 @@ struct Encoder {
     }
     out.set_held(m.held.value());
     out.set_trim_point(m.trim_point.value());
+    out.set_supplies(m.supplies.value());
+    out.set_withholds_snapshots(m.withholds_snapshots);
     for (const auto& [node, age] : m.ages) {
       v1::DirectoryAge& item = *out.add_ages();
       item.set_node(node.value());
@@ -543,7 +545,9 @@ paxos::StateReport Take(v1::StateReport& wire, Decoder& decoder) {
                             .alarms = {},
                             .asks = wire.asks(),
                             .speaks = std::max(wire.speaks(), 1U),
-                            .next_id = paxos::NodeId(wire.next_id())};
+                            .next_id = paxos::NodeId(wire.next_id()),
+                            .supplies = decoder.TakeSlotOrNone(wire.supplies(), "supplies"),
+                            .withholds_snapshots = wire.withholds_snapshots()};
   if (wire.states_size() > kStatesMax) {
     decoder.Fail("states", "there are too many");
     return report;

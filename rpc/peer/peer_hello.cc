@@ -98,4 +98,23 @@ Status CheckHello(const v1::PeerHello& hello, const PeerIdentity& own, const pax
   return OkStatus();
 }
 
+grpc::Status MakeRefusal(const PeerIdentity& own, paxos::NodeId to, paxos::Life life, const std::string& reason) {
+  v1::PeerRefusal refusal;
+  *refusal.mutable_refuser() = MakeHello(own, to, v1::STREAM_KIND_CONTROL);
+  refusal.set_refused_life(life.value());
+  return {grpc::StatusCode::PERMISSION_DENIED, reason, refusal.SerializeAsString()};
+}
+
+bool IsProvenRefusal(const grpc::Status& status, paxos::NodeId peer, const PeerIdentity& own,
+                     const paxos::Configuration& configuration) {
+  v1::PeerRefusal refusal;
+  if (status.error_code() != grpc::StatusCode::PERMISSION_DENIED || !refusal.ParseFromString(status.error_details())) {
+    return false;
+  }
+  const v1::PeerHello& refuser = refusal.refuser();
+  const paxos::Member* const member = configuration.Find(peer);
+  return member != nullptr && refuser.from() == peer.value() && refuser.incarnation() == member->incarnation.value() &&
+         refusal.refused_life() == own.self.life.value() && CheckHello(refuser, own, configuration).ok();
+}
+
 }  // namespace decree::rpc

@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <string>
 
+#include <grpcpp/support/status.h>
+
 #include "decree/v1/peer.pb.h"
 #include "paxos/base/status.h"
 #include "paxos/core/protocol/membership.h"
@@ -13,6 +15,8 @@
 #include "paxos/log/segment_log.h"
 
 namespace decree::rpc {
+
+inline constexpr char kExchangeMethod[] = "/decree.v1.Peer/Exchange";
 
 // What is new comes with a feature level, and this number stays.
 inline constexpr uint32_t kPeerProtocol = 5;
@@ -37,5 +41,12 @@ v1::PeerHello MakeHello(const PeerIdentity& own, paxos::NodeId to, v1::StreamKin
 // kFailedPrecondition says what does not match, for the operators of both nodes; kPermissionDenied, that the caller
 // is too old for its cluster, and has to end.
 Status CheckHello(const v1::PeerHello& hello, const PeerIdentity& own, const paxos::Configuration& configuration);
+
+// The status that tells the process with this node id and life to stop for good. Its details prove who sends it.
+grpc::Status MakeRefusal(const PeerIdentity& own, paxos::NodeId to, paxos::Life life, const std::string& reason);
+// Whether `status` is such a refusal of this process by the member `peer`, with the incarnation that the configuration
+// has for it.
+bool IsProvenRefusal(const grpc::Status& status, paxos::NodeId peer, const PeerIdentity& own,
+                     const paxos::Configuration& configuration);
 
 }  // namespace decree::rpc

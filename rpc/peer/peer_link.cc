@@ -17,8 +17,6 @@
 namespace decree::rpc {
 namespace {
 
-constexpr char kExchange[] = "/decree.v1.Peer/Exchange";
-
 const char* NameOf(v1::StreamKind kind) {
   switch (kind) {
     case v1::STREAM_KIND_CONTROL:
@@ -101,14 +99,14 @@ void PeerLink::ChooseAddress() {
   const std::string& next = is_first ? addresses_.front() : *std::next(last);
   if (next == address_) return;
   address_ = next;
-  stub_ = std::make_unique<grpc::TemplatedGenericStub<grpc::ByteBuffer, v1::PeerReply>>(MakeNodeChannel(address_));
+  channel_.emplace(address_, [this] { return MakeNodeChannel(address_, ConnectTimeout(options_.patience)); });
 }
 
 void PeerLink::Start() {
   ChooseAddress();
   state_ = State::kGreeting;
   context_ = std::make_unique<grpc::ClientContext>();
-  stream_ = stub_->PrepareCall(context_.get(), kExchange, loop_.queue());
+  stream_ = channel_->Get()->PrepareCall(context_.get(), kExchangeMethod, loop_.queue());
   patience_timer_.Set(loop_.Now() + options_.patience);
   stream_->StartCall(Tag(started_));
 }
@@ -212,7 +210,7 @@ void PeerLink::OnFinished(bool) {
     state_ = State::kClosed;
     return;
   }
-  if (status_.error_code() == grpc::StatusCode::PERMISSION_DENIED) {
+  if (IsProvenRefusal(status_, ends_.peer, ends_.own, replica_->configuration())) {
     refusal_ = Printable(ReasonOf(status_), kTextBytesMax);
   }
   LogEnd(fault_.ok() ? status_ : std::exchange(fault_, grpc::Status()));

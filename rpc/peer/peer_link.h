@@ -27,6 +27,7 @@
 #include "paxos/core/replica.h"
 #include "rpc/loop/event_loop.h"
 #include "rpc/peer/peer_hello.h"
+#include "rpc/renewing_channel.h"
 
 namespace decree::rpc {
 
@@ -34,7 +35,7 @@ struct PeerLinkOptions {
   // The pause between attempts, doubled after each failure. It stays well below an election timeout.
   Duration reopen_min = Milliseconds(50);
   Duration reopen_max = Milliseconds(250);
-  // The time limit for the greeting, and for a write in addition to the time that its bytes need.
+  // The time limit for connecting and greeting, and for a write in addition to the time that its bytes need.
   Duration patience = Milliseconds(1000);
   uint64_t slow_bytes_per_second = 256 << 10;
   // The most bytes that may wait to be sent, including those being written, and the most in one write.
@@ -81,6 +82,7 @@ class PeerLink {
 
  private:
   enum class State { kWaiting, kGreeting, kOpen, kEnding, kClosed };
+  using Channel = RenewingChannel<grpc::TemplatedGenericStub<grpc::ByteBuffer, v1::PeerReply>>;
   using Stream = grpc::ClientAsyncReaderWriter<grpc::ByteBuffer, v1::PeerReply>;
 
   void Start();
@@ -108,8 +110,8 @@ class PeerLink {
   const paxos::Replica* replica_ = nullptr;
 
   std::vector<std::string> addresses_;
-  std::string address_;  // that is being tried, or was last
-  std::unique_ptr<grpc::TemplatedGenericStub<grpc::ByteBuffer, v1::PeerReply>> stub_;  // for that address
+  std::string address_;             // that is being tried, or was last
+  std::optional<Channel> channel_;  // to that address
 
   State state_ = State::kWaiting;
   bool is_closing_ = false;

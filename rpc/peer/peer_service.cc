@@ -8,6 +8,7 @@
 
 #include "rpc/failure.h"
 #include "rpc/loop/answer_batches.h"
+#include "rpc/peer/address_probe.h"
 #include "rpc/peer/codec.h"
 #include "rpc/printable.h"
 
@@ -75,7 +76,9 @@ class PeerService::Stream final : public ServerCall::Handler, public std::enable
     const std::string problem = Printable(std::string(status.message()), kTextBytesMax);
     LOG_IF(WARNING, owner_.problems_.Note(problem, owner_.loop_.Now()))
         << 'n' << owner_.own_.self.node << " ends a stream of " << call_->connection()->address() << ": " << problem;
-    End(ToGrpc(status));
+    if (!absl::IsPermissionDenied(status)) return End(ToGrpc(status));
+    const paxos::NodeId caller = from_ != paxos::kNoNode ? from_ : paxos::NodeId(frame_.hello().from());
+    End(MakeRefusal(owner_.own_, caller, paxos::Life(life_), std::string(status.message())));
   }
   void OnHalfClosed() override { End(grpc::Status::OK); }
   void OnWritten() override {
@@ -103,10 +106,10 @@ class PeerService::Stream final : public ServerCall::Handler, public std::enable
     hello_timer_.Cancel();
     if (!frame_.has_hello()) return absl::InvalidArgumentError("the first frame is no greeting");
     const v1::PeerHello& hello = frame_.hello();
+    life_ = hello.life();
     RETURN_IF_ERROR(owner_.LetIn(hello));
     from_ = paxos::NodeId(hello.from());
     incarnation_ = paxos::Incarnation(hello.incarnation());
-    life_ = hello.life();
     kind_ = hello.kind();
     address_ = hello.address();
     owner_.Register(*this);
@@ -114,6 +117,7 @@ class PeerService::Stream final : public ServerCall::Handler, public std::enable
     call_->SetBusy(true);
     v1::PeerReply reply;
     *reply.mutable_hello() = MakeHello(owner_.own_, from_, kind_);
+    AddCallerAddresses(*owner_.replica_, *reply.mutable_hello());
     call_->Write(reply);
     owner_.on_caller_();
     return OkStatus();
@@ -223,7 +227,7 @@ void PeerService::Open(Methods& methods, const paxos::Replica& replica, OnMessag
   on_message_ = std::move(on_message);
   on_forward_ = std::move(on_forward);
   on_caller_ = std::move(on_caller);
-  methods.Add("/decree.v1.Peer/Exchange", [this](std::unique_ptr<ServerCall> call) { Receive(std::move(call)); });
+  methods.Add(kExchangeMethod, [this](std::unique_ptr<ServerCall> call) { Receive(std::move(call)); });
 }
 
 void PeerService::Flush() {

@@ -6,6 +6,7 @@
 
 import json
 import os
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -13,7 +14,7 @@ import unittest
 from pathlib import Path
 
 import interface
-from fixture_cluster import FixtureCluster, call_kv, run
+from fixture_cluster import FixtureCluster, call_kv, run, wait_for
 
 BUILD, FIXTURES = (Path(argument).resolve() for argument in sys.argv[1:3])
 PROGRAMS = BUILD / "bin"
@@ -75,7 +76,9 @@ class Backup(ContentsTest):
 
 class Export(unittest.TestCase):
     def test_imports_and_exports_the_same_lines(self):
-        recorded = [line for line in (FIXTURES / "export.txt").read_text().split("\n") if "\t" in line]
+        # Version 0.1.0 wrote bytes that are not UTF-8 unescaped.
+        text = (FIXTURES / "export.txt").read_text(errors="backslashreplace")
+        recorded = [line for line in text.split("\n") if "\t" in line]
         self.assertTrue(recorded)
         with FixtureCluster(PROGRAMS) as cluster:
             cluster.create([1])
@@ -123,6 +126,9 @@ class Protos(unittest.TestCase):
             current = interface.compile_protos(interface.SOURCE, Path(directory) / "protos.desc")
         released = interface.proto_facts((FIXTURES / "protos.desc").read_bytes())
         self.assertTrue(released)
+        # The second release renamed field 2 to `settle`. The name `close` now has a field of its own.
+        moved = "field decree.v1.OutcomeRequest.close = {} LABEL_OPTIONAL TYPE_BOOL -"
+        released = {moved.format(3) if fact == moved.format(2) else fact for fact in released}
         self.assertEqual(released - interface.proto_facts(current), set())
 
 
@@ -146,6 +152,112 @@ class ClientProgram(unittest.TestCase):
             with FixtureCluster(PROGRAMS) as cluster:
                 cluster.create([1])
                 self.assertEqual(run(directory / "client_program", cluster.endpoints()), "ok\n")
+
+
+# ---- Version 0.1.0 ----
+
+
+class LegacyDataDirectories(unittest.TestCase):
+    def setUp(self):
+        self.contents = fixture("contents.json")
+        self.leader, self.lagging = self.contents["leader"], self.contents["lagging"]
+        self.protos = (FIXTURES / "protos.desc").read_bytes()
+        self.cluster = self.enterContext(FixtureCluster(PROGRAMS))
+        run("tar", "-C", self.cluster.path, "--no-same-owner", "-xf", FIXTURES / "data.tar.xz")
+
+    def assert_recorded_contents(self, nodes):
+        for node in nodes:
+            self.assertEqual(self.cluster.decree("get", "k/last", node=node), "acknowledged")
+            for revision, kvs in self.contents["ranges"].items():
+                page = call_kv(self.protos, node, "Range", first=b"k/", end=b"k0", revision=int(revision))
+                self.assertEqual(str(page.kvs), kvs, f"n{node} at revision {revision}")
+
+    def test_upgrade_keeps_history_sessions_and_votes(self):
+        cluster = self.cluster
+        # The lagging node fetches the session's entries, and the election finds the leader's last vote.
+        cluster.launch([self.leader, self.lagging])
+        self.assert_recorded_contents([self.leader, self.lagging])
+        self.assertEqual(cluster.decree("get", "in-doubt"), "accepted")
+        self.assertIn("set --compaction off", (cluster.path / f"n{self.leader}.log").read_text())
+        cluster.start({1, 2, 3} - {self.leader, self.lagging})
+        self.assert_recorded_contents([1, 2, 3])
+
+        header = self.contents["session"]["header"]
+        retry = call_kv(self.protos, 1, "Put", header=header, key=b"k/session", value=b"once")
+        self.assertEqual(retry.version, 1)
+        settled = {**header, "number": self.contents["session"]["settled_number"]}
+        outcome = call_kv(self.protos, 1, "Outcome", header=settled, close=True)
+        self.assertEqual(outcome.state, outcome.STATE_CLOSED)
+        self.assertEqual(len(call_kv(self.protos, 1, "Status", service="decree.v1.Admin").members), 3)
+
+        cluster.decree("upgrade", "finish")
+        self.assertEqual(cluster.decree("incr", "counter").strip(), "1")
+        for node in (1, 2, 3):
+            cluster.kill(node)
+        cluster.start([1, 2, 3])
+        self.assert_recorded_contents([1, 2, 3])
+        cluster.wait_for_agreement()
+
+    def test_upgrade_survives_crashes(self):
+        cluster = self.cluster
+        data = cluster.data(self.leader)
+        old_identity = (data / "log" / "identity").read_bytes()
+        shutil.copytree(data / "store", cluster.path / "old-store")
+        cluster.launch([self.leader])
+        identity = data / "log" / "identity"
+        wait_for("the upgrade", lambda: (data / "store.upgraded").exists() or identity.read_bytes() != old_identity)
+        cluster.kill(self.leader)
+        cluster.launch([self.leader])
+        cluster.decree("get", "k/versions", "--read", "stale")
+        cluster.stop(self.leader)
+
+        # The state after the commit, with the old store half removed.
+        (data / "store").rename(data / "store.upgraded")
+        (cluster.path / "old-store").rename(data / "store")
+        (data / "store" / "CURRENT").unlink()
+        cluster.start([1, 2, 3])
+        self.assert_recorded_contents([1, 2, 3])
+        self.assertFalse((data / "store.upgraded").exists())
+
+    def test_foreign_store_stops_the_upgrade_until_a_rebuild(self):
+        cluster = self.cluster
+        data = cluster.data(self.lagging)
+        old_identity = (data / "log" / "identity").read_bytes()
+        shutil.rmtree(data / "store")
+        shutil.copytree(cluster.data(self.leader) / "store", data / "store")
+        with self.assertRaisesRegex(RuntimeError, "belongs to another node.*decreed rebuild"):
+            cluster.decreed(self.lagging, "serve")
+        self.assertEqual((data / "log" / "identity").read_bytes(), old_identity)
+        cluster.decreed(self.lagging, "rebuild")
+        cluster.start([1, 2, 3])
+        self.assert_recorded_contents([self.lagging])
+
+
+class LegacyConfiguration(Configuration):
+    def assert_in_effect(self, *flags, **environment):
+        printed = run(PROGRAMS / "decreed", "serve", "--print-config", *flags, env={**os.environ, **environment})
+        renamed = {
+            "heartbeat": '"150ms"',
+            "election-timeout-min": '"700ms"',
+            "election-timeout-max": '"1500ms"',
+            "batch-max": '"524288B"',
+            "pending-max": '"33554432B"',
+            "segment-size": '"32MiB"',
+            "key-index": '"24MiB"',
+            "record-cache": '"20MiB"',
+            "block-cache": '"8MiB"',
+        }
+        current = interface.settings_of(printed)
+        kept = {name: value for name, value in self.settings.items() if name in current}
+        self.assertEqual((kept | renamed).items() - current.items(), set())
+        self.assertEqual(len(kept) + len(renamed), len(self.settings) - 1, "all but slots-in-flight-max")
+
+
+class LegacyClientProgram(unittest.TestCase):
+    def test_runs(self):
+        with FixtureCluster(PROGRAMS) as cluster:
+            cluster.create([1])
+            self.assertEqual(run(PROGRAMS / "legacy_client_program", cluster.endpoints()), "ok\n")
 
 
 if __name__ == "__main__":

@@ -47,6 +47,8 @@ def run(*command, **options):
 class FixtureCluster:
     """A context manager that owns a temporary directory, the fixed addresses and the processes it starts."""
 
+    health_command = "health"
+
     def __init__(self, programs, serve_flags=()):
         self.programs = Path(programs)
         self.serve_flags = list(serve_flags)
@@ -80,7 +82,7 @@ class FixtureCluster:
 
     def decree(self, *arguments, node=None, stdin=None):
         endpoints = self.endpoints() if node is None else client_address(node)
-        return run(self.programs / "decree", "--endpoints", endpoints, "--timeout", "30s", *arguments, input=stdin)
+        return run(self.programs / "decree", "--endpoints", endpoints, "--timeout", "30", *arguments, input=stdin)
 
     def decree_json(self, *arguments, node=None):
         return [json.loads(line) for line in self.decree("--json", *arguments, node=node).splitlines()]
@@ -92,11 +94,14 @@ class FixtureCluster:
 
     def start(self, nodes):
         """Starts the nodes and waits until the cluster is healthy."""
+        self.launch(nodes)
+        wait_for("a healthy cluster", self._is_healthy)
+
+    def launch(self, nodes):
         for node in nodes:
             command = [self.programs / "decreed", "serve", "--data", self.data(node), *self.serve_flags]
             with open(self.path / f"n{node}.log", "ab") as log:
                 self.processes[node] = subprocess.Popen(command, stdout=log, stderr=log)
-        wait_for("a healthy cluster", self._is_healthy)
 
     def kill(self, node):
         process = self.processes.pop(node)
@@ -119,20 +124,20 @@ class FixtureCluster:
             if process.poll() is not None:
                 raise RuntimeError(f"n{node} exited with {process.returncode}")
         try:
-            self.decree("health")
+            self.decree(self.health_command)
         except RuntimeError:
             return False
         return True
 
 
-def call_kv(descriptor_set, node, method, **fields):
-    """Calls a method of decree.v1.KV with the messages of a descriptor set, like a client generated from it."""
+def call_kv(descriptor_set, node, method, service="decree.v1.KV", **fields):
+    """Calls a method with the messages of a descriptor set, like a client generated from it."""
     pool = descriptor_pool.DescriptorPool()
     for file in descriptor_pb2.FileDescriptorSet.FromString(descriptor_set).file:
         pool.Add(file)
     factory = message_factory.MessageFactory(pool)
-    descriptor = pool.FindServiceByName("decree.v1.KV").FindMethodByName(method)
+    descriptor = pool.FindServiceByName(service).FindMethodByName(method)
     request, response = factory.GetPrototype(descriptor.input_type), factory.GetPrototype(descriptor.output_type)
     with grpc.insecure_channel(client_address(node), [("grpc.enable_http_proxy", 0)]) as channel:
-        call = channel.unary_unary(f"/decree.v1.KV/{method}", request.SerializeToString, response.FromString)
+        call = channel.unary_unary(f"/{service}/{method}", request.SerializeToString, response.FromString)
         return call(request(**fields), timeout=WAIT_SECONDS)

@@ -16,7 +16,8 @@ TRANSIENT_LISTS = (".slow_work[]", ".errors.")
 
 
 def compile_protos(source, output):
-    run("protoc", "-I", source / "proto", "--include_imports", f"--descriptor_set_out={output}", *PUBLIC_PROTOS)
+    protos = [name for name in PUBLIC_PROTOS if (source / "proto" / name).exists()]
+    run("protoc", "-I", source / "proto", "--include_imports", f"--descriptor_set_out={output}", *protos)
     return output.read_bytes()
 
 
@@ -31,7 +32,10 @@ def proto_facts(descriptor_set):
             name = f"{scope}.{message.name}"
             facts.add(f"message {name}")
             for field in message.field:
-                oneof = message.oneof_decl[field.oneof_index].name if field.HasField("oneof_index") else "-"
+                in_oneof = field.HasField("oneof_index") and not field.proto3_optional
+                oneof = message.oneof_decl[field.oneof_index].name if in_oneof else "-"
+                if field.proto3_optional:
+                    facts.add(f"presence {name}.{field.name}")
                 kind = field.type_name or field.Type.Name(field.type)
                 facts.add(f"field {name}.{field.name} = {field.number} {field.Label.Name(field.label)} {kind} {oneof}")
             add_types(name, message.nested_type, message.enum_type)
@@ -81,7 +85,7 @@ def run_json_command(cluster, command):
         **os.environ,
         "PATH": f"{cluster.programs}:{os.environ['PATH']}",
         "DECREE_ENDPOINTS": cluster.endpoints(),
-        "DECREE_TIMEOUT": "30s",
+        "DECREE_TIMEOUT": "30",
         "N3_PID": str(cluster.processes[3].pid),
     }
     done = subprocess.run(

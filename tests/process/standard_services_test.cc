@@ -32,7 +32,7 @@ using testing::UnorderedElementsAre;
 class StandardServicesTest : public testing::Test {
  protected:
   StandardServicesTest() : channel_(grpc::CreateChannel(cluster_.Endpoint(1), grpc::InsecureChannelCredentials())) {
-    cluster_.AwaitLeader();
+    cluster_.AwaitLeaderOfAll();
   }
 
   ProcessCluster cluster_{3};
@@ -80,6 +80,26 @@ TEST_F(StandardServicesTest, HealthIsWatched) {
   ASSERT_TRUE(watch->Read(&response));
   EXPECT_EQ(response.status(), HealthCheckResponse::NOT_SERVING);
   EXPECT_EQ(cluster_.Wait(1), 0);
+}
+
+TEST_F(StandardServicesTest, KvHealthFollowsTheQuorum) {
+  grpc::ClientContext context;
+  context.set_deadline(std::chrono::system_clock::now() + std::chrono::seconds(60));
+  HealthCheckRequest request;
+  request.set_service("decree.v1.KV");
+  const auto watch = grpc::health::v1::Health::NewStub(channel_)->Watch(&context, request);
+  const auto next = [&watch] {
+    HealthCheckResponse response;
+    watch->Read(&response);
+    return response.status();
+  };
+  EXPECT_EQ(next(), HealthCheckResponse::SERVING);
+  cluster_.Kill(2);
+  cluster_.Kill(3);
+  EXPECT_EQ(next(), HealthCheckResponse::NOT_SERVING);
+  cluster_.Start(2);
+  EXPECT_EQ(next(), HealthCheckResponse::SERVING);
+  context.TryCancel();
 }
 
 class ReflectionTest : public StandardServicesTest {

@@ -3,6 +3,7 @@ add_library(decree_sim STATIC
   calm_faults.cc
   campaign.cc
   fault.cc
+  lag_faults.cc
   report.cc
   nemesis.cc
   network.cc

@@ -36,6 +36,10 @@ constexpr std::array<std::string_view, kFaultCount> kNames = {
     "upgrade",
     "member-changes",
     "slow-store",
+    "cut-at-barrier",
+    "wrong-state-while-lagging",
+    "rotten-segments",
+    "disk-stays-full",
 };
 
 std::optional<Fault> FindFault(std::string_view name) {

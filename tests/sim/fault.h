@@ -55,9 +55,17 @@ enum class Fault {
   kMemberChanges,
   // The store comes to its flushes and merges late, all the time.
   kSlowStore,
+  // The leader loses its links to the old voters at the moment that a membership change is chosen.
+  kCutAtBarrier,
+  // At the end: a state goes wrong while other nodes are so far behind that they need a snapshot.
+  kWrongStateWhileLagging,
+  // At the end: the log segments that a lagging node needs are corrupt on all other nodes.
+  kRottenSegments,
+  // At the end: a follower's disk stays full under writes, and then an election needs that follower.
+  kDiskStaysFull,
 };
 
-inline constexpr size_t kFaultCount = static_cast<size_t>(Fault::kSlowStore) + 1;
+inline constexpr size_t kFaultCount = static_cast<size_t>(Fault::kDiskStaysFull) + 1;
 
 // The fault's name in options and reports, such as "power-loss".
 std::string_view FaultName(Fault fault);

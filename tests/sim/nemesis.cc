@@ -10,7 +10,12 @@ std::string CountedName(Fault fault) { return "fault: " + std::string(FaultName(
 }  // namespace
 
 Nemesis::Nemesis(World& world, Nodes& nodes, Random random)
-    : world_(world), nodes_(nodes), random_(random), late_random_(random.Fork()), disk_random_(random.Fork()) {}
+    : world_(world),
+      nodes_(nodes),
+      random_(random),
+      late_random_(random.Fork()),
+      disk_random_(random.Fork()),
+      barrier_random_(random.Fork()) {}
 
 const std::vector<Nemesis::Stroke>& Nemesis::Strokes() {
   static const std::vector<Stroke>& strokes = *new std::vector<Stroke>{
@@ -38,7 +43,9 @@ std::vector<std::string> Nemesis::CountedNames() {
   std::vector<std::string> names{CountedName(Fault::kIsolateNewLeader), CountedName(Fault::kDyingSource),
                                  CountedName(Fault::kSlowLinks),        CountedName(Fault::kSlowKinds),
                                  CountedName(Fault::kFullDisks),        CountedName(Fault::kOldDirectory),
-                                 CountedName(Fault::kWrongState),       CountedName(Fault::kUpgrade)};
+                                 CountedName(Fault::kWrongState),       CountedName(Fault::kUpgrade),
+                                 CountedName(Fault::kCutAtBarrier),     CountedName(Fault::kWrongStateWhileLagging),
+                                 CountedName(Fault::kRottenSegments),   CountedName(Fault::kDiskStaysFull)};
   for (const Stroke& stroke : Strokes()) names.push_back(CountedName(stroke.fault));
   return names;
 }
@@ -237,6 +244,20 @@ void Nemesis::OnNewLeader(const SimNode& leader) {
     Note(Fault::kIsolateNewLeader);
     IsolateLeaderNow(leader);
   });
+}
+
+// The old voters do not hear that the change is chosen, so they can elect a leader by the old quorum.
+void Nemesis::OnBarrierChosen(const SimNode& leader, const paxos::Configuration& before) {
+  if (stopped_ || !world_.swarm.faults.Has(Fault::kCutAtBarrier) || barrier_random_.Chance(0.2)) return;
+  const paxos::Configuration& after = leader.node().replica().configuration();
+  const auto keeps_role = [&](const auto& node) { return before.IsVoter(node->id()) == after.IsVoter(node->id()); };
+  if (std::all_of(nodes_.begin(), nodes_.end(), keeps_role)) return;
+  Note(Fault::kCutAtBarrier);
+  const double spared_share = barrier_random_.Chance(0.5) ? 0 : 0.3;
+  for (const auto& node : nodes_) {
+    if (before.IsVoter(node->id()) && !barrier_random_.Chance(spared_share)) CutBothWays(leader, *node);
+  }
+  world_.queue.After(barrier_random_.Between(Seconds(1), Seconds(4)), [this] { world_.network->Heal(); });
 }
 
 // One node is kept from the leader until it wants to lead itself; then those that have granted the

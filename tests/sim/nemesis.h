@@ -26,6 +26,8 @@ class Nemesis {
 
   // A node has just begun to lead.
   void OnNewLeader(const SimNode& leader);
+  // A leader has just learnt that a change from the configuration `before` is chosen.
+  void OnBarrierChosen(const SimNode& leader, const paxos::Configuration& before);
 
   // A node was formatted anew.
   bool has_replaced_disk() const { return has_replaced_disk_; }
@@ -77,6 +79,7 @@ class Nemesis {
   // Of their own, so that what the others draw stays as it was.
   Random late_random_;
   Random disk_random_;
+  Random barrier_random_;
   bool stopped_ = true;
   bool has_replaced_disk_ = false;
 };

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <string>
 
 #include "paxos/base/random.h"
 #include "tests/support/simulated_file_system.h"
@@ -26,6 +27,7 @@ class SimDisk {
   // The next sync of a file fails, and leaves what was written in the page cache only.
   void FailNextSync() { files_.FailNext(paxos::SimulatedFileSystem::Operation::kSync, absl::UnknownError("EIO")); }
   void SetFreeBytes(uint64_t bytes) { files_.SetFreeBytes(bytes); }
+  void Rot(const std::string& path, uint64_t offset) { files_.Rot(path, offset); }
   // What is read next has to come from the device.
   void DropCaches() { files_.DropCaches(); }
   // Nothing of this process is left but the disk.

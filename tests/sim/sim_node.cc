@@ -5,6 +5,8 @@
 
 #include <glog/logging.h>
 
+#include "paxos/log/segments/segment.h"
+
 namespace decree::sim {
 namespace {
 
@@ -95,6 +97,7 @@ void SimNode::StartProcess() {
         // The log is cut off next.
         if (may_crash_ && random_.Chance(0.3)) CrashAtWrite(random_.Between(1, 5));
         world_.oracle.OnInstalled(id_, slot, digest);
+        if (world_.spoilt.contains(snapshot_source_)) SpoilState();
       },
       [this] {
         world_.trace.Count("the store waited for room");
@@ -132,6 +135,7 @@ void SimNode::DieFor(Death death, Duration away_max) {
   world_.trace.Count(power_loss ? "power loss" : "kill");
   world_.trace.Print([&](auto& out) { out << 'n' << id_ << (power_loss ? " loses power" : " is killed"); });
   process_.reset();
+  world_.spoilt.erase(id_);
   inbox_.clear();
   disk_.Crash(death);
   disk_fails_after_ = 0;
@@ -192,6 +196,11 @@ void SimNode::PutBackDirectory() {
   durable_ = {};
 }
 
+void SimNode::SpoilState() {
+  process_->machine->is_spoilt = true;
+  world_.spoilt.insert(id_);
+}
+
 void SimNode::Pause(Duration duration) { busy_until_ = std::max(busy_until_, world_.queue.now()) + duration; }
 
 void SimNode::AtRest(std::function<void()> action) {
@@ -226,6 +235,22 @@ void SimNode::FillDisk(paxos::Room room, uint64_t free_bytes) {
   Do([room](paxos::Node& node) { node.SetDisk({.room = room, .missing_bytes = 1, .directory = "disk"}); });
 }
 
+uint64_t SimNode::FreeBytes() { return disk_.files().FreeBytes(kLogDirectory).value(); }
+
+std::vector<std::string> SimNode::SealedSegments() {
+  std::vector<std::string> names = disk_.files().List(kLogDirectory).value();
+  std::erase_if(names, [](const std::string& name) { return !paxos::Segment::NumberOf(name).has_value(); });
+  names.pop_back();
+  return names;
+}
+
+void SimNode::ToggleRot(const std::string& segment) {
+  constexpr uint64_t kRotEveryBytes = 500;
+  const std::string path = StrCat(kLogDirectory, "/", segment);
+  const uint64_t size = disk_.files().Open(path).value()->Size().value();
+  for (uint64_t offset = paxos::kSegmentHeaderBytes; offset < size; offset += kRotEveryBytes) disk_.Rot(path, offset);
+}
+
 void SimNode::StopFaults() {
   MakeRoom();
   may_crash_ = false;
@@ -244,6 +269,8 @@ void SimNode::StopFaults() {
 // ---- Inputs ----
 
 void SimNode::Receive(const paxos::Envelope& envelope) {
+  const auto* const piece = std::get_if<paxos::SnapshotAnswer>(&envelope.message);
+  if (piece != nullptr && piece->slot != paxos::kNoSlot) snapshot_source_ = envelope.from;
   Do([envelope](paxos::Node& node) { node.OnMessage(envelope); });
 }
 
@@ -360,11 +387,13 @@ void SimNode::FinishStep() {
     const bool may_lack_room = world_.swarm.has_narrow_disks || world_.swarm.faults.Has(Fault::kFullDisks);
     if (may_lack_room && problem.find("no room") != std::string::npos) continue;
     if (world_.oracle.HasAnyGoneBack() && problem.find("old copy of its") != std::string::npos) continue;
+    if (world_.has_rot && problem.find("is damaged") != std::string::npos) continue;
     LOG(FATAL) << "n" << id_ << " finds fault where nobody lies: " << problem;
   }
   NoteLease(local_now);
   grant_end_ = GrantEnd();
   world_.trace.Mix(id_.value(), replica.chosen_index().value() ^ replica.promised().round << 32);
+  NoteConfiguration();
   NoteRole();
   clock_.BeginEvent();
   WakeForDeadline();
@@ -395,6 +424,14 @@ void SimNode::CheckVersion() {
 void SimNode::NoteLease(Time local_now) {
   const Duration left = process_->node->replica().LeaseLeft(local_now);
   world_.oracle.OnLease(id_, busy_until_, left > Duration::zero() ? clock_.WhenShows(local_now + left) : Instant());
+}
+
+void SimNode::NoteConfiguration() {
+  const paxos::Replica& replica = process_->node->replica();
+  if (replica.configured_at() == last_configured_at_ && !last_configuration_.members.empty()) return;
+  if (last_role_ == paxos::Role::kLeader) world_.on_barrier_chosen(*this, last_configuration_);
+  last_configured_at_ = replica.configured_at();
+  last_configuration_ = replica.configuration();
 }
 
 void SimNode::NoteRole() {

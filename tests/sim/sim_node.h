@@ -9,6 +9,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -47,6 +48,12 @@ struct World {
   uint64_t newest_told = 0;
   // Called when a node has begun to lead.
   std::function<void(const SimNode& leader)> on_new_leader = [](const SimNode&) {};
+  // Called when a leader has learnt that a change from this configuration is chosen.
+  std::function<void(const SimNode& leader, const paxos::Configuration& before)> on_barrier_chosen;
+  // The nodes whose current process has a wrong state. A snapshot passes it on.
+  std::set<paxos::NodeId> spoilt;
+  // Some node may find corruption in its log.
+  bool has_rot = false;
 
   World(bool prints, bool checks_leases) : trace(queue, prints), oracle(queue, checks_leases) {}
 };
@@ -85,7 +92,7 @@ class SimNode final : private paxos::Transport {
   // From its next start on it runs the newest version of the program.
   void InstallNewest() { speaks_ = kNewest; }
   // The state of its state machine goes wrong, for as long as the process is up.
-  void SpoilState() { process_->machine->is_spoilt = true; }
+  void SpoilState();
   // The number of this formatting of the disk.
   paxos::Incarnation incarnation() const { return incarnation_; }
   // It does nothing for so long; its inputs wait.
@@ -120,6 +127,11 @@ class SimNode final : private paxos::Transport {
   // by LevelDB, which waits, finds room: that is somebody, too.
   void FillDisk(paxos::Room room, uint64_t free_bytes);
   void MakeRoom() { FillDisk(paxos::Room::kForAll, paxos::SimulatedFileSystem::kUnlimited); }
+  uint64_t FreeBytes();
+  // The names of the log's segments that are no longer appended to, in order.
+  std::vector<std::string> SealedSegments();
+  // Corrupts most records of the segment. A second call repairs them.
+  void ToggleRot(const std::string& segment);
   void SetSyncTime(Duration longest) { sync_max_ = longest; }
   void SetClockRate(int64_t ppm);
   // Not more than once in every lease: leaps would add up.
@@ -166,6 +178,7 @@ class SimNode final : private paxos::Transport {
   void OnClockChanged();
   void NoteLease(Time local_now);
   void NoteRole();
+  void NoteConfiguration();
   // Until when, by its own clock, the node promises nothing to another leader.
   Time GrantEnd() const;
 
@@ -199,6 +212,9 @@ class SimNode final : private paxos::Transport {
   Time grant_end_ = Time::min();  // after its last step
   Instant leaps_after_;
   paxos::Role last_role_ = paxos::Role::kFollower;
+  paxos::Slot last_configured_at_;
+  paxos::Configuration last_configuration_;
+  paxos::NodeId snapshot_source_;  // of the latest piece that has arrived
 };
 
 }  // namespace decree::sim

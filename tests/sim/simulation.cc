@@ -10,6 +10,7 @@
 #include <glog/logging.h>
 
 #include "tests/sim/calm_faults.h"
+#include "tests/sim/lag_faults.h"
 #include "tests/sim/nemesis.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/sim_client.h"
@@ -46,6 +47,9 @@ class Simulation {
     }
     nemesis_ = std::make_unique<Nemesis>(world_, nodes_, random_.Fork());
     world_.on_new_leader = [this](const SimNode& leader) { nemesis_->OnNewLeader(leader); };
+    world_.on_barrier_chosen = [this](const SimNode& leader, const paxos::Configuration& before) {
+      nemesis_->OnBarrierChosen(leader, before);
+    };
     for (uint32_t id = 1; id <= world_.swarm.clients; ++id) {
       const bool uses_sessions = random_.Chance(world_.swarm.session_share);
       clients_.push_back(std::make_unique<SimClient>(world_, nodes_, seen_, id, uses_sessions, random_.Fork()));
@@ -102,6 +106,7 @@ class Simulation {
         << "rule 9: a change of the members does not end; " << Describe();
     ExpectProgress();
     calm_faults_.Strike();
+    lag_faults_.Inject();
     ExpectCatchUp();
     ReadEverything();
     ExpectAgreement();
@@ -339,6 +344,9 @@ class Simulation {
   CalmFaults calm_faults_{world_, nodes_, Random(options_.seed ^ 0x636f70696573206f),
                           [this](const auto& condition, Duration limit) { return RunUntil(condition, limit); },
                           [this](const SimNode& node) { return IsLost(node); }};
+  LagFaults lag_faults_{world_, nodes_, Random(options_.seed ^ 0x6c616767696e6720),
+                        [this](const auto& condition, Duration limit) { return RunUntil(condition, limit); },
+                        [this](const SimNode& node) { return IsLost(node); }};
   SeenCells seen_;
   std::vector<std::unique_ptr<SimClient>> clients_;
   std::unique_ptr<SimClient> last_client_;

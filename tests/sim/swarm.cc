@@ -198,6 +198,14 @@ void DrawSlowStore(Random random, bool draws_faults, Swarm& swarm) {
   if (random.Chance(0.25)) swarm.options.window_bytes_max = 2000;
 }
 
+void DrawCombinedFaults(Random random, bool draws_faults, Swarm& swarm) {
+  if (!draws_faults) return;
+  if (random.Chance(0.5) && swarm.faults.Has(Fault::kMemberChanges)) swarm.faults.Add(Fault::kCutAtBarrier);
+  for (const Fault fault : {Fault::kWrongStateWhileLagging, Fault::kRottenSegments, Fault::kDiskStaysFull}) {
+    if (random.Chance(0.15)) swarm.faults.Add(fault);
+  }
+}
+
 // How soon logs are trimmed, and how much of them is kept.
 void DrawTrims(Random random, Swarm& swarm) {
   swarm.options.checkpoint_bytes = Pick<size_t>(random, std::array<size_t, 3>{1000, 20'000, 200'000});
@@ -247,6 +255,7 @@ Swarm Swarm::Draw(uint64_t seed, Random& random, uint32_t nodes, const std::opti
   DrawCalmFaults(Random(seed ^ 0x6f6c642064697265), !faults.has_value() && !beyond_margin, swarm);
   DrawUpgrade(Random(seed ^ 0x75706772616465), !faults.has_value() && !beyond_margin, swarm);
   DrawSlowStore(Random(seed ^ 0x736c6f772073746f), !faults.has_value() && !beyond_margin, swarm);
+  DrawCombinedFaults(Random(seed ^ 0x636f6d62696e6564), !faults.has_value() && !beyond_margin, swarm);
   if (beyond_margin) {
     // Many reads and few hindrances, so that a stale one is met.
     swarm.session_share = 0;

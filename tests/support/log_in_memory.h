@@ -26,6 +26,11 @@ class LogInMemory final : public paxos::SegmentLog {
   const paxos::RecoveredLog& recovered() const override { return recovered_; }
   bool Append(std::span<const paxos::RecordBatch> batches) override {
     on_append();
+    for (const paxos::RecordBatch& batch : batches) {
+      for (const paxos::Record& record : batch.records) {
+        if (std::holds_alternative<paxos::PromisedRecord>(record)) Take(record);
+      }
+    }
     if (is_full) return false;
     ++appends;
     for (const paxos::RecordBatch& batch : batches) {
@@ -41,6 +46,8 @@ class LogInMemory final : public paxos::SegmentLog {
     }
     return found;
   }
+  paxos::Ballot durable_promise() const override { return recovered_.promised; }
+  void KeepMembers(const paxos::KnownMembers& members) override { recovered_.members = members; }
   paxos::Group last_group() const override { return paxos::Group(static_cast<uint64_t>(appends)); }
   paxos::Slot TailStart(paxos::Slot last, size_t bytes_max) const override {
     size_t bytes = 0;

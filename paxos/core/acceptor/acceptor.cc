@@ -58,14 +58,15 @@ void Acceptor::RaisePromise(const Envelope& envelope, Ballot ballot) {
 bool Acceptor::OnPrepare(const Envelope& envelope, const Prepare& prepare, Slot chosen_index, Time now,
                          Outbox& outbox) {
   if (!MayAct(envelope, prepare.ballot, outbox)) return false;
+  // The heir of a leader that has withdrawn its lease need not wait for the waiver itself.
+  if (!prepare.waived.IsNone()) granted_.Waive(prepare.waived);
+  // This applies to the promised ballot too, because a heartbeat or an Accept raises the promise despite a lease.
+  if (const Duration left = granted_.LeftAgainst(envelope.from, now); left > Duration::zero()) {
+    RARE_CASE("a lease forbade a promise");
+    Refuse(envelope, prepare.ballot, StrCat("a lease forbids it for another ", ToMilliseconds(left), " ms"), outbox);
+    return false;
+  }
   if (prepare.ballot > promised_) {
-    // The heir of a leader that has withdrawn its lease need not wait for the waiver itself.
-    if (!prepare.waived.IsNone()) granted_.Waive(prepare.waived);
-    if (const Duration left = granted_.LeftAgainst(envelope.from, now); left > Duration::zero()) {
-      RARE_CASE("a lease forbade a promise");
-      Refuse(envelope, prepare.ballot, StrCat("a lease forbids it for another ", ToMilliseconds(left), " ms"), outbox);
-      return false;
-    }
     RaisePromise(envelope, prepare.ballot);
     promise_ticket_ = outbox.Persist(PromisedRecord{promised_});
   }
@@ -215,7 +216,7 @@ bool Acceptor::IsBeyondWindow(const SlotEntry& proposal, Slot chosen_index) cons
 }
 
 bool Acceptor::HasRoomFor(const Entry& entry, Ballot ballot) const {
-  return disk_.room > Room::kNone || entry.kind != EntryKind::kCommands || entry.proposer != ballot;
+  return disk_.room > Room::kNone || !IsNewCommands(entry, ballot);
 }
 
 bool Acceptor::OnHeartbeat(const Envelope& envelope, const Heartbeat& heartbeat, Slot chosen_index, Duration lease,
@@ -246,6 +247,11 @@ bool Acceptor::OnHeartbeat(const Envelope& envelope, const Heartbeat& heartbeat,
 
 void Acceptor::OnWaiver(NodeId from, const Waiver& waiver) {
   if (waiver.ballot.node == from) granted_.Waive(waiver.ballot);
+}
+
+void Acceptor::OnPromiseDurable(Ballot ballot, Outbox& outbox) {
+  if (ballot >= promised_) promise_ticket_ = Ticket();
+  outbox.OnPromiseDurable(ballot);
 }
 
 const SlotVote* Acceptor::VoteAt(Slot slot) const {

@@ -36,6 +36,12 @@ struct SlotVote {
   Ticket ticket;  // the newest record of this slot; when durable, so is the vote
 };
 
+// Whether the leader of `ballot` proposes client commands for the first time with this entry. All other entries belong
+// to an election or a membership change.
+inline bool IsNewCommands(const Entry& entry, Ballot ballot) {
+  return entry.kind == EntryKind::kCommands && entry.proposer == ballot;
+}
+
 class Acceptor {
  public:
   // `refuse_until`: no promise is given before (rule 7, restart).
@@ -53,6 +59,8 @@ class Acceptor {
   bool OnHeartbeat(const Envelope& envelope, const Heartbeat& heartbeat, Slot chosen_index, Duration lease, Time now,
                    Outbox& outbox);
   void OnWaiver(NodeId from, const Waiver& waiver);
+  // A promise of this ballot is durable, although records before it are not.
+  void OnPromiseDurable(Ballot ballot, Outbox& outbox);
   // Told to the leader with every heartbeat. Where there is room for nothing new, new commands get no vote.
   void SetDisk(DiskRoom disk) { disk_ = std::move(disk); }
   const DiskRoom& disk() const { return disk_; }

@@ -19,20 +19,23 @@ constexpr size_t kOutstandingMax = 1024;
 
 bool GrantedLease::Grant(Ballot ballot, Duration length, Time now) {
   CHECK(!ballot.IsNone());
-  // A second holder means that a phase-1 quorum met every lease quorum of the first, whose grants
-  // have therefore ended: nothing is owed to it.
-  const Time until = now + length;
-  until_ = ballot_.node == ballot.node ? std::max(until_, until) : until;
-  return std::exchange(ballot_, ballot) != ballot;
+  std::erase_if(grants_, [&](const auto& item) {
+    return item.first != ballot.node && (item.second.until <= now || IsPlanted(PlantedBug::kGrantReplaced));
+  });
+  Granted& granted = grants_.try_emplace(ballot.node, Granted{.ballot = {}, .until = now}).first->second;
+  granted.until = std::max(granted.until, now + length);
+  return std::exchange(granted.ballot, ballot) != ballot;
 }
 
 void GrantedLease::Waive(Ballot ballot) {
-  if (ballot_ == ballot) ballot_ = Ballot();
+  std::erase_if(grants_, [ballot](const auto& item) { return item.second.ballot == ballot; });
 }
 
 Duration GrantedLease::LeftAgainst(NodeId node, Time now) const {
   Duration left = RefusesFor(now);
-  if (!ballot_.IsNone() && ballot_.node != node) left = std::max(left, until_ - now);
+  for (const auto& [holder, granted] : grants_) {
+    if (holder != node) left = std::max(left, granted.until - now);
+  }
   return left;
 }
 

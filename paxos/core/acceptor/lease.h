@@ -24,7 +24,8 @@ class GrantedLease {
   // No promise to anyone before `refuse_until`.
   explicit GrantedLease(Time refuse_until) : refuse_until_(refuse_until) {}
 
-  // Grants a lease to the leader of this ballot; true if it had none yet.
+  // Grants a lease to the leader of this ballot; true if it had none yet. Grants to other nodes remain: across a
+  // membership change, the quorum that elected this leader need not intersect the lease quorum of the previous one.
   bool Grant(Ballot ballot, Duration length, Time now);
   // The leader of this ballot has given its lease up. A grant under another ballot stays, whoever has it.
   void Waive(Ballot ballot);
@@ -35,9 +36,13 @@ class GrantedLease {
   Duration LeftAgainst(NodeId node, Time now) const;
 
  private:
+  struct Granted {
+    Ballot ballot;
+    Time until;
+  };
+
   const Time refuse_until_;
-  Ballot ballot_;  // of whom it was granted to; none: nobody
-  Time until_;
+  std::map<NodeId, Granted> grants_;  // by holder
 };
 
 // The leader's side: numbers the probes and knows since when each was answered by enough acceptors.

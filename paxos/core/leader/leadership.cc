@@ -59,6 +59,12 @@ bool Leadership::IsReady(NodeId member, Slot dropped_index, Time now) const {
   return peer != peers_.end() && IsHeard(peer->second, now) && peer->second.chosen_index >= dropped_index;
 }
 
+bool Leadership::KnowsWhoIsReachable(const Configuration& configuration, Time now) const {
+  const auto has_responded = [this](const Member& member) { return peers_.contains(member.id); };
+  return now - since_ > options_.HeardFor() ||
+         std::all_of(configuration.members.begin(), configuration.members.end(), has_responded);
+}
+
 TransferResult Leadership::CheckHeir(NodeId heir, const Configuration& configuration, Slot dropped_index,
                                      Time now) const {
   if (heir == self_ || !configuration.IsVoter(heir)) return TransferResult::kNoVoter;

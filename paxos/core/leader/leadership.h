@@ -52,6 +52,9 @@ class Leadership {
   // Whether this member was heard lately, and would not keep everybody waiting while it catches up: see CheckHeir.
   bool IsReady(NodeId member, Slot dropped_index, Time now) const;
 
+  // Whether every member has responded to a heartbeat of this leadership, or has had the time to.
+  bool KnowsWhoIsReachable(const Configuration& configuration, Time now) const;
+
   // ---- Transfer ----
 
   // Whether this peer may take over. What it lacks up to `dropped_index` would

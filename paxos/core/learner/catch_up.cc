@@ -16,6 +16,8 @@ namespace {
 constexpr int kReportEverySeconds = 10;
 // Every node speaks to all others once a second (state_comparison.h).
 constexpr Duration kLivesFor = Seconds(3);
+// A snapshot replaces a log from which one slot could not be fetched for this long.
+constexpr Duration kFailingFor = Seconds(3);
 // More would make no difference to the time that an answer is given.
 constexpr uint32_t kDoublingsMax = 16;
 
@@ -86,6 +88,17 @@ bool CatchUp::CanSupply(const Peer& peer, Slot chosen_index) {
   return peer.chosen_index > chosen_index && peer.trim_point <= chosen_index;
 }
 
+bool CatchUp::KeepsFailing(const Peer& peer, Slot slot) {
+  return peer.failing_slot == slot && peer.last_failure - peer.first_failure >= kFailingFor &&
+         !IsPlanted(PlantedBug::kUnreadableLogCounts);
+}
+
+void CatchUp::NoteFailure(Time now) {
+  Peer& peer = peers_[source_];
+  if (std::exchange(peer.failing_slot, next_.slot) != next_.slot) peer.first_failure = now;
+  peer.last_failure = now;
+}
+
 NodeId CatchUp::ChooseSource(Slot chosen_index, Time now) const {
   NodeId best = kNoNode;
   const auto rank = [&](NodeId node) {
@@ -108,7 +121,9 @@ NodeId CatchUp::ChooseStateSource(const MissingState& missing, NodeId useless, T
   const Peer* most = nullptr;  // knows the most of them
   for (const auto& [node, peer] : peers_) {
     if (now > peer.heard + kLivesFor || peer.chosen_index < missing.first_useful) continue;
-    if (missing.logs_would_do && peer.trim_point < missing.first_useful) return kNoNode;
+    const bool has_log = peer.trim_point < missing.first_useful && !KeepsFailing(peer, missing.first_useful);
+    if (missing.logs_would_do && has_log) return kNoNode;
+    if (peer.withholds_snapshots) continue;
     sources.push_back(node);
     if (most == nullptr || peer.chosen_index > most->chosen_index) most = &peer;
   }
@@ -179,6 +194,7 @@ void CatchUp::Ask(Slot chosen_index, Time now, Outbox& outbox) {
 void CatchUp::OnTimeout(Slot chosen_index, Time now, Outbox& outbox) {
   if (IsPlanted(PlantedBug::kFetchedAgain)) return Begin(source_, chosen_index, now, outbox);
   window_.OnTimeout();
+  NoteFailure(now);
   Peer& silent = peers_[source_];
   if (!is_answered_ && silent.not_before <= asked_at_) {
     RARE_CASE("a source that did not answer was passed over");
@@ -194,6 +210,7 @@ void CatchUp::OnTimeout(Slot chosen_index, Time now, Outbox& outbox) {
 }
 
 void CatchUp::GiveUpSource(Time now) {
+  NoteFailure(now);
   Peer& useless = peers_[source_];
   useless.failed = now;
   useless.not_before = now + Patience();
@@ -245,6 +262,7 @@ std::vector<SlotEntry> CatchUp::OnAnswer(NodeId from, const FetchAnswer& answer,
       return ready;
     }
     received_ += StreamBytes(next);
+    peer.failing_slot = kNoSlot;
     ask_again_at_ = now + Patience();
   }
   return ready;

@@ -41,6 +41,8 @@ class CatchUp {
 
   // A peer says, in this life of it, what it knows to be chosen, and can supply above its trim point.
   void OnNamed(NodeId peer, Life life, Slot chosen_index, Slot trim_point, Time now);
+  // Whether a peer that `OnNamed` has introduced would reject a request for a snapshot.
+  void SetWithholdsSnapshots(NodeId peer, bool withholds) { peers_.at(peer).withholds_snapshots = withholds; }
   // This node's leader; asked before others.
   void Prefer(NodeId leader) { preferred_ = leader; }
   // There may be a gap: fetches from then on, unless it has closed by itself.
@@ -73,11 +75,20 @@ class CatchUp {
     Time failed = Time::min();      // when it last left us without an answer
     uint32_t failures = 0;          // since it last answered
     Time not_before = Time::min();  // it is not asked again: the answer may just take longer
+    // Every fetch of this slot has failed between the two times, so the peer's log may be corrupt or out of reach.
+    Slot failing_slot = {};
+    Time first_failure = {};
+    Time last_failure = {};
+    bool withholds_snapshots = false;
   };
 
   bool IsStreaming() const { return source_ != kNoNode; }
   // Has what comes after the chosen index.
   static bool CanSupply(const Peer& peer, Slot chosen_index);
+  // Whether fetches of this slot have failed for so long that the peer's log no longer counts.
+  static bool KeepsFailing(const Peer& peer, Slot slot);
+  // The source has not delivered the next slot.
+  void NoteFailure(Time now);
   // kNoNode if there is nobody to be asked now.
   NodeId ChooseSource(Slot chosen_index, Time now) const;
   // When there will be; kTimeNever if nobody can supply what is missing.

@@ -39,6 +39,12 @@ void Learner::OnKnownElsewhere(NodeId peer, Life life, Slot chosen_index, Slot t
   if (chosen_index > chosen_index_) catch_up_.BeginBy(fetch_at);
 }
 
+void Learner::OnReport(NodeId peer, Life life, const StateReport& report, Time now) {
+  OnKnownElsewhere(peer, life, std::max(report.held, report.supplies), report.trim_point, now,
+                   now + options_.gap_patience);
+  catch_up_.SetWithholdsSnapshots(peer, report.withholds_snapshots);
+}
+
 void Learner::OnLeading() {
   catch_up_.Stop();
   snapshot_.Stop();

@@ -30,6 +30,8 @@ class Learner {
   // A peer, in this life of it, knows all slots up to `chosen_index` to be chosen, and has those above its
   // trim point. What is missing here is fetched from `fetch_at` on.
   void OnKnownElsewhere(NodeId peer, Life life, Slot chosen_index, Slot trim_point, Time now, Time fetch_at);
+  // The same for a peer's state report, which also says whether the peer would send a snapshot.
+  void OnReport(NodeId peer, Life life, const StateReport& report, Time now);
   // A value that a quorum of this leader has voted for under its ballot.
   void OnCounted(Slot slot, const EntryPtr& entry, Ballot ballot, Outbox& outbox);
   // `from` says that the value is chosen; it is refused if another one is known to be.
@@ -70,6 +72,8 @@ class Learner {
   // The same after a restart, whatever becomes of this process: neither the slots up to here nor their effects are ever
   // asked for again.
   Slot held() const { return has_state_ ? held_ : kNoSlot; }
+  // The highest chosen index that a peer has reported.
+  Slot target() const { return catch_up_.target(); }
   // The last slot handed out by EmitDurable.
   Slot emitted() const { return emitted_; }
   // When FetchMissing has something to do; kTimeNever if there is no gap.

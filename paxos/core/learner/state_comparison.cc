@@ -45,12 +45,20 @@ StateReport StateComparison::Report() const {
 }
 
 void StateComparison::OnReport(NodeId from, const StateReport& report) {
+  // The state that was compared is gone, as after `decreed rebuild`.
+  if (report.states.empty()) compared_.erase(from);
+  if (const auto known = compared_.find(from); known != compared_.end()) {
+    known->second.reported = std::max(known->second.reported, report.states.back().slot);
+  }
   for (auto theirs = report.states.rbegin(); theirs != report.states.rend(); ++theirs) {
     const StateDigest* const own = Find(theirs->slot);
     if (own == nullptr) continue;
     // A digest covers all that came before, so the newest says everything. Older reports may arrive late.
     Compared& last = compared_[from];
-    if (theirs->slot >= last.slot) last = {.slot = theirs->slot, .is_alike = own->digest == theirs->digest};
+    if (theirs->slot < last.slot) return;
+    if (last.is_alike) last.unlike_since = theirs->slot;
+    last.slot = theirs->slot;
+    last.is_alike = own->digest == theirs->digest;
     return;
   }
 }
@@ -69,15 +77,29 @@ std::vector<NodeId> StateComparison::WhoseStateIs(bool alike) const {
   return nodes;
 }
 
+bool StateComparison::IsWitness(const Compared& agreement, const Configuration& members) const {
+  return std::all_of(compared_.begin(), compared_.end(), [&](const auto& item) {
+    const auto& [node, other] = item;
+    if (other.is_alike || !members.IsVoter(node)) return true;
+    // In a busy cluster the next comparison can be many seconds away, so a node that keeps up still counts.
+    return agreement.slot >= other.unlike_since || agreement.reported >= other.slot;
+  });
+}
+
+bool StateComparison::IsConfirmed(NodeId self, const Configuration& members) const {
+  const auto witnesses = std::count_if(compared_.begin(), compared_.end(), [&](const auto& item) {
+    return item.second.is_alike && members.IsVoter(item.first) && IsWitness(item.second, members);
+  });
+  return witnesses + (members.IsVoter(self) ? 1 : 0) >= MajorityOf(members.VoterCount());
+}
+
 StateComparison::Verdict StateComparison::Judge(NodeId self, const Configuration& members) const {
-  const auto count = [&](const std::vector<NodeId>& nodes) {
-    return std::count_if(nodes.begin(), nodes.end(), [&](NodeId node) { return members.IsVoter(node); });
-  };
-  const auto majority = static_cast<std::ptrdiff_t>(MajorityOf(members.VoterCount()));
-  const std::ptrdiff_t unlike = count(Unlike());
+  const auto unlike = std::count_if(compared_.begin(), compared_.end(), [&](const auto& item) {
+    return !item.second.is_alike && members.IsVoter(item.first);
+  });
   if (unlike == 0) return Verdict::kRight;
-  if (unlike >= majority) return Verdict::kWrong;
-  return count(Alike()) + (members.IsVoter(self) ? 1 : 0) >= majority ? Verdict::kRight : Verdict::kDisputed;
+  if (unlike >= MajorityOf(members.VoterCount())) return Verdict::kWrong;
+  return IsConfirmed(self, members) ? Verdict::kRight : Verdict::kDisputed;
 }
 
 }  // namespace decree::paxos

@@ -46,15 +46,22 @@ class StateComparison {
     kDisputed,  // Some have come to another state, and no majority is known to agree.
   };
   Verdict Judge(NodeId self, const Configuration& members) const;
+  // Whether a majority of the voters is known to have this node's state.
+  bool IsConfirmed(NodeId self, const Configuration& members) const;
 
  private:
   struct Compared {
     Slot slot;
     bool is_alike = true;
+    Slot unlike_since = {};  // the first slot of the current run of differences
+    Slot reported = {};      // the newest state that the node has reported, compared or not
   };
 
   const StateDigest* Find(Slot slot) const;
   std::vector<NodeId> WhoseStateIs(bool alike) const;
+  // Whether an agreement says anything about the differences that other voters show. That of a node which stopped
+  // before they arose does not.
+  bool IsWitness(const Compared& agreement, const Configuration& members) const;
 
   StateDigest newest_;
   std::deque<StateDigest> kept_;  // of slots divisible by `kStateKeptEvery`, ascending

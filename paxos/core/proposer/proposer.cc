@@ -175,7 +175,10 @@ void Proposer::Pump(const Configuration& configuration, Slot chosen_index, Time 
   // Nobody votes or learns beyond the window, so nothing is proposed there.
   const Slot last_slot = chosen_index.Plus(options_.window_slots_max);
   ProposeRecovered(last_slot);
-  if (waiting_change_ != nullptr && HasRoom(chosen_index)) Propose(barrier_, std::exchange(waiting_change_, nullptr));
+  // Until every earlier slot is chosen, one of them may still go to another leader's change, which this one would undo.
+  if (waiting_change_ != nullptr && barrier_ == chosen_index.Next()) {
+    Propose(barrier_, std::exchange(waiting_change_, nullptr));
+  }
   next_batch_at_ = kTimeNever;
   if (recovery_.empty() && barrier_ == kNoSlot) ProposeBatches(chosen_index, now, out);
   phase2_.Send(configuration, chosen_index, now, outbox);

@@ -135,7 +135,7 @@ class Proposer {
   std::deque<SlotEntry> recovery_;  // found by phase 1, not yet in flight
   bool is_planned_ = false;         // `recovery_` holds all that governs up to the barrier
   Slot barrier_;                    // a change of configuration that is not chosen yet
-  EntryPtr waiting_change_;         // for `barrier_`, until there is room to put it in flight
+  EntryPtr waiting_change_;         // for `barrier_`, until all earlier slots are chosen
   Slot next_slot_;                  // for the next new value
   Slot recovery_end_;
   size_t slots_in_flight_max_ = 1;  // under the configuration that governs `next_slot_`

@@ -33,9 +33,11 @@ inline constexpr uint32_t kGuardsLevel = 3;
 inline constexpr uint32_t kTransactionsLevel = 4;
 // Since 0.8.0: the ids of its sessions differ from those that any other cluster gives.
 inline constexpr uint32_t kOwnSessionsLevel = 5;
+// Since 0.9.0: a command can make the revision jump ahead, which a restored cluster does first.
+inline constexpr uint32_t kRevisionJumpLevel = 6;
 
 // What this program speaks: all levels up to this one.
-inline constexpr uint32_t kSpokenLevel = kOwnSessionsLevel;
+inline constexpr uint32_t kSpokenLevel = kRevisionJumpLevel;
 
 // kFailedPrecondition: what to install where the cluster has come to this level, and the program is too old for it.
 Status NeedsNewerVersion(const FeatureLevel& level);

@@ -250,6 +250,9 @@ struct StateReport {
   bool asks = false;                // the sender has started, and waits for the same from the receiver
   uint32_t speaks = 1;              // the feature level that the sender's program knows
   NodeId next_id = {};              // of the sender's configuration; none from a version that does not say it
+  // Set by a node without a state, whose `held` is none: its log can still supply the slots up to here.
+  Slot supplies = {};
+  bool withholds_snapshots = false;  // the sender has no state, or one that is wrong or disputed
 };
 
 using Message = std::variant<Introduction, Poll, PollAnswer, Prepare, Promise, Accept, Accepted, Nack, Heartbeat,

@@ -36,6 +36,19 @@ void Outbox::OnDurable(Ticket ticket) {
   held_.erase(held_.begin(), end);
 }
 
+void Outbox::OnPromiseDurable(Ballot ballot) {
+  for (auto held = held_.begin(); held != held_.end();) {
+    const auto* const promise = std::get_if<Promise>(&held->second.message);
+    const auto* const ack = std::get_if<HeartbeatAck>(&held->second.message);
+    if ((promise != nullptr && promise->ballot <= ballot) || (ack != nullptr && ack->ballot <= ballot)) {
+      Release(std::move(held->second));
+      held = held_.erase(held);
+    } else {
+      ++held;
+    }
+  }
+}
+
 std::optional<Time> Outbox::OldestPending() const {
   if (pending_.empty()) return std::nullopt;
   return pending_.front().since;

@@ -36,6 +36,9 @@ class Outbox {
 
   // Releases what rested on tickets up to this one.
   void OnDurable(Ticket ticket);
+  // Releases the messages that depend only on a promise of this ballot or a lower one. A Promise may then report a vote
+  // that a crash loses. That is safe, because the vote was never acknowledged and its value was safe at its ballot.
+  void OnPromiseDurable(Ballot ballot);
   // When the oldest batch that is not durable yet was handed out; nullopt if all are.
   std::optional<Time> OldestPending() const;
 

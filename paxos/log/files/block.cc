@@ -40,13 +40,13 @@ StatusOr<std::string> DecodeBlock(BlockKind kind, std::string_view bytes, const 
                                                 ", the newest that this program reads is ", kLogFormatVersion,
                                                 "; start a newer decreed on this directory"));
   }
-  if (version < kLogFormatVersion) {
-    return absl::FailedPreconditionError(
-        StrCat(where, " has format ", version,
-               ", which this program does not read any more. Start the cluster with the "
-               "version that wrote it, write its keys to a file (decree export), and import them into a new one"));
-  }
+  if (version == 0) return DamagedError(where, "it has no format");
   return std::string(body);
+}
+
+uint32_t FormatOfBlock(std::string_view bytes) {
+  ByteReader reader(bytes.substr(sizeof(uint64_t) + sizeof(uint32_t)));
+  return reader.U32();
 }
 
 Status DamagedError(const std::string& where, const std::string& what) {

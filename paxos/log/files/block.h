@@ -22,9 +22,10 @@ enum class BlockKind : uint32_t {
   kTrim = 6,
   kIndex = 7,
   kNotes = 8,
+  kMembers = 9,
 };
 
-// The format that this program reads and writes. A log's commands are part of it.
+// The format that this program writes; it reads the older one too. A log's commands are part of it.
 //
 //   1  commands and answers of the first versions
 //   2  an answer tells of a record by its revision
@@ -35,6 +36,8 @@ inline constexpr size_t kBlockEnvelopeBytes = 20;
 inline constexpr size_t kSectorBytes = 512;
 
 std::string EncodeBlock(BlockKind kind, std::string_view body, uint32_t version = kLogFormatVersion);
+// The format of a block that DecodeBlock has accepted.
+uint32_t FormatOfBlock(std::string_view bytes);
 // The body of the block that `bytes` begin with; what follows it is ignored. `where` names the file.
 // kDataLoss: damaged; kFailedPrecondition: of another format.
 StatusOr<std::string> DecodeBlock(BlockKind kind, std::string_view bytes, const std::string& where);

@@ -73,7 +73,7 @@ std::string EncodeIdentity(const LogIdentity& identity) {
     PutString(body, identity.joined->Encode());
     PutU32(body, identity.replaces.value());
   }
-  return EncodeBlock(BlockKind::kIdentity, body);
+  return EncodeBlock(BlockKind::kIdentity, body, identity.format);
 }
 
 StatusOr<LogIdentity> DecodeIdentity(std::string_view bytes, const std::string& where) {
@@ -89,6 +89,7 @@ StatusOr<LogIdentity> DecodeIdentity(std::string_view bytes, const std::string& 
   ASSIGN_OR_RETURN(Configuration founding, Configuration::Decode(founding_bytes));
   LogIdentity identity{
       .cluster = owner.cluster, .node = owner.node, .incarnation = owner.incarnation, .founding = std::move(founding)};
+  identity.format = FormatOfBlock(bytes);
   if (has_joined) {
     ASSIGN_OR_RETURN(identity.joined, Configuration::Decode(joined_bytes));
     identity.replaces = replaces;

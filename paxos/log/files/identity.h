@@ -11,6 +11,7 @@
 #include "paxos/core/protocol/membership.h"
 #include "paxos/core/protocol/types.h"
 #include "paxos/fs/file_system.h"
+#include "paxos/log/files/block.h"
 
 namespace decree::paxos {
 
@@ -24,6 +25,9 @@ struct LogIdentity {
   std::optional<Configuration> joined = {};
   // The member whose vote it is to get when it has caught up; kNoNode: a vote more.
   NodeId replaces = {};
+  // Lower only in a directory of version 0.1.0 before its upgrade. Until then the files that this version reads too
+  // keep that format.
+  uint32_t format = kLogFormatVersion;
 
   const Configuration& first_known() const { return joined.has_value() ? *joined : founding; }
 

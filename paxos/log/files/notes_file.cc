@@ -77,10 +77,10 @@ Status NotesFile::Write(NotesRecord notes) {
 }
 
 Status NotesFile::WriteNext() {
-  ++contents_.version;
+  const uint64_t version = contents_.version + 1;
   std::string body;
   PutString(body, owner_);
-  PutU64(body, contents_.version);
+  PutU64(body, version);
   PutU64(body, contents_.starts);
   PutU32(body, static_cast<uint32_t>(contents_.notes.ages.size()));
   for (const auto& [node, age] : contents_.notes.ages) {
@@ -101,8 +101,10 @@ Status NotesFile::WriteNext() {
   if (contents_.notes.is_old_copy) PutU8(body, 1);
   const std::string bytes = EncodeBlock(BlockKind::kNotes, body);
   CHECK_LE(bytes.size(), kCopyBytes) << "more members or alarms than there may be";
-  RETURN_IF_ERROR(file_->Write(contents_.version % kCopies * kCopyBytes, bytes));
-  return file_->Sync();
+  // After a failed write the next one goes to the same copy, so that the other stays whole.
+  RETURN_IF_ERROR(OverwriteDurably(*file_, version % kCopies * kCopyBytes, bytes));
+  contents_.version = version;
+  return OkStatus();
 }
 
 }  // namespace decree::paxos

@@ -13,12 +13,12 @@ namespace {
 // Far enough apart that one bad page takes one copy only.
 constexpr std::array<uint64_t, 2> kCopyOffsets = {0, 4096};
 
-std::string EncodeCopy(const std::string& owner, Ballot ballot) {
+std::string EncodeCopy(const std::string& owner, Ballot ballot, uint32_t format) {
   std::string body;
   PutString(body, owner);
   PutU64(body, ballot.round);
   PutU32(body, ballot.node.value());
-  return EncodeBlock(BlockKind::kPromise, body);
+  return EncodeBlock(BlockKind::kPromise, body, format);
 }
 
 struct Copy {
@@ -42,14 +42,14 @@ StatusOr<Copy> ReadCopy(const File& file, size_t number, const std::string& wher
 
 Status PromiseFile::Create(FileSystem& files, const std::string& path, const LogIdentity& identity) {
   ASSIGN_OR_RETURN(std::unique_ptr<File> file, files.Create(path));
-  PromiseFile promise(path, EncodeOwner(identity), std::move(file));
+  PromiseFile promise(path, identity, std::move(file));
   return promise.Write(Ballot());
 }
 
 StatusOr<PromiseFile> PromiseFile::Open(FileSystem& files, const std::string& path, const LogIdentity& identity) {
   if (!files.Exists(path)) return DamagedError(path, "it is missing");
   ASSIGN_OR_RETURN(std::unique_ptr<File> file, files.Open(path));
-  PromiseFile promise(path, EncodeOwner(identity), std::move(file));
+  PromiseFile promise(path, identity, std::move(file));
   bool any = false;
   for (const size_t copy : {size_t{0}, size_t{1}}) {
     const std::string where = StrCat(path, " copy ", copy + 1);
@@ -81,13 +81,12 @@ StatusOr<bool> PromiseFile::IsUnused(const File& file) {
 }
 
 Status PromiseFile::Write(Ballot ballot) {
-  const std::string bytes = EncodeCopy(owner_, ballot);
+  const std::string bytes = EncodeCopy(owner_, ballot, format_);
   for (const size_t copy : {1 - good_copy_, good_copy_}) {
-    RETURN_IF_ERROR(file_->Write(kCopyOffsets[copy], bytes));
-    RETURN_IF_ERROR(file_->Sync());
+    RETURN_IF_ERROR(OverwriteDurably(*file_, kCopyOffsets[copy], bytes));
+    good_copy_ = copy;
   }
   ballot_ = ballot;
-  good_copy_ = 1;
   return OkStatus();
 }
 

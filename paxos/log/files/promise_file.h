@@ -33,11 +33,12 @@ class PromiseFile {
   const std::string& path() const { return path_; }
 
  private:
-  PromiseFile(std::string path, std::string owner, std::unique_ptr<File> file)
-      : path_(std::move(path)), owner_(std::move(owner)), file_(std::move(file)) {}
+  PromiseFile(std::string path, const LogIdentity& identity, std::unique_ptr<File> file)
+      : path_(std::move(path)), owner_(EncodeOwner(identity)), format_(identity.format), file_(std::move(file)) {}
 
   std::string path_;
   std::string owner_;
+  uint32_t format_;
   std::unique_ptr<File> file_;
   Ballot ballot_;
   // The copy that holds `ballot_` for certain; the other is written first.

@@ -26,7 +26,7 @@ StatusOr<Group> ReadGroup(const File& file, const std::string& path, const LogId
 
 Status WatermarkFile::Create(FileSystem& files, const std::string& path, const LogIdentity& identity) {
   ASSIGN_OR_RETURN(std::unique_ptr<File> file, files.Create(path));
-  WatermarkFile watermark(path, EncodeOwner(identity), std::move(file));
+  WatermarkFile watermark(path, identity, std::move(file));
   RETURN_IF_ERROR(watermark.Note(Group()));
   return watermark.Sync();
 }
@@ -38,7 +38,7 @@ StatusOr<WatermarkFile> WatermarkFile::Open(FileSystem& files, const std::string
     RETURN_IF_ERROR(Create(files, path, identity));
   }
   ASSIGN_OR_RETURN(std::unique_ptr<File> file, files.Open(path));
-  WatermarkFile watermark(path, EncodeOwner(identity), std::move(file));
+  WatermarkFile watermark(path, identity, std::move(file));
   const StatusOr<Group> group = ReadGroup(*watermark.file_, path, identity);
   if (absl::IsFailedPrecondition(group.status())) return group.status();
   if (group.ok()) {
@@ -54,7 +54,7 @@ Status WatermarkFile::Note(Group group) {
   std::string body;
   PutString(body, owner_);
   PutU64(body, group.value());
-  RETURN_IF_ERROR(file_->Write(0, EncodeBlock(BlockKind::kWatermark, body)));
+  RETURN_IF_ERROR(file_->Write(0, EncodeBlock(BlockKind::kWatermark, body, format_)));
   group_ = group;
   synced_ = false;
   return OkStatus();

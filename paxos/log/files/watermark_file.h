@@ -28,11 +28,12 @@ class WatermarkFile {
   const std::string& path() const { return path_; }
 
  private:
-  WatermarkFile(std::string path, std::string owner, std::unique_ptr<File> file)
-      : path_(std::move(path)), owner_(std::move(owner)), file_(std::move(file)) {}
+  WatermarkFile(std::string path, const LogIdentity& identity, std::unique_ptr<File> file)
+      : path_(std::move(path)), owner_(EncodeOwner(identity)), format_(identity.format), file_(std::move(file)) {}
 
   std::string path_;
   std::string owner_;
+  uint32_t format_;
   std::unique_ptr<File> file_;
   Group group_;
   bool synced_ = true;

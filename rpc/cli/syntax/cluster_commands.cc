@@ -37,8 +37,10 @@ void AddOutcome(CLI::App& app, Arguments& arguments) {
       ->check(AtLeast(1));
   outcome->add_flag("--settle", arguments.settle,
                     "Make the outcome final: if the write has not been executed yet, it never will be");
-  outcome->callback([&arguments] {
-    arguments.run = [&arguments](Client& client) {
+  const CLI::Option* const close = outcome->add_flag("--close", arguments.settle)->group("");
+  outcome->callback([&arguments, close] {
+    arguments.run = [&arguments, close](Client& client) {
+      if (close->count() > 0) Warn(arguments.output, "--close is deprecated, write --settle");
       return Outcome(client, arguments.output, arguments.session, arguments.number, arguments.settle);
     };
   });

@@ -56,10 +56,9 @@ void AddGuard(CLI::App& command, Arguments& arguments) {
     guard.set_key(text.substr(0, at));
     guard.set_create_revision(ParseDecimal<uint64_t>("--guard", text.substr(at + 1)));
   };
-  command
-      .add_option_function<std::string>(
-          "--guard", set,
-          "Write only if KEY exists and was created at REVISION; with revision 0, only if KEY is absent")
+  OnlyOnce(command.add_option_function<std::string>(
+               "--guard", set,
+               "Write only if KEY exists and was created at REVISION; with revision 0, only if KEY is absent"))
       ->type_name("KEY@REVISION")
       ->transform(Unescaped());
 }
@@ -78,6 +77,7 @@ CLI::Option_group* AddExpectation(CLI::App& command, Request& request, const cha
            "Require this version; 0 requires that the key is absent");
   AddField(*group, "--expect-revision", request, &Request::set_expected_mod_revision,
            "Require that the key was last modified at this revision");
+  for (CLI::Option* const option : group->get_options()) OnlyOnce(option);
   return group;
 }
 
@@ -222,6 +222,14 @@ void AddAppend(CLI::App& app, Arguments& arguments) {
       ->check(Between(1, kv::kValueBytesMax));
 }
 
+// An unset variable in a script gives an empty bound too.
+void WarnOfOpenSide(const Output& output, const v1::DeleteRangeRequest& range) {
+  constexpr char kAdvice[] = " key; add --open-ended if that is intended";
+  if (range.first().empty())
+    Warn(output, StrCat("FIRST of --range is empty, so the range starts at the first", kAdvice));
+  if (range.end().empty()) Warn(output, StrCat("END of --range is empty, so the range extends past the last", kAdvice));
+}
+
 void AddDelete(CLI::App& app, Arguments& arguments) {
   CLI::App* const del = AddCommand(app, "del", "Delete keys by name, prefix or range",
                                    {"decree del colour", "decree del lock --expect \"$HOSTNAME\"",
@@ -231,9 +239,11 @@ void AddDelete(CLI::App& app, Arguments& arguments) {
   const auto compared = std::make_shared<v1::CompareAndDeleteRequest>();
   const CLI::Option* const keys = AddKeys(*del, arguments.keys);
   const CLI::Option* const prefix =
-      AddPrefix(*del, "--prefix", *range->mutable_prefix(), "Delete all keys with this prefix");
+      OnlyOnce(AddPrefix(*del, "--prefix", *range->mutable_prefix(), "Delete all keys with this prefix"));
   const CLI::Option* const bounds = AddBounds(*del, *range);
   del->add_flag("--yes", arguments.is_sure, "Delete a prefix or range without asking for confirmation");
+  const CLI::Option* const open_ended =
+      del->add_flag("--open-ended")->description("Do not warn if a side of --range is empty, which leaves it open");
   AddGuard(*del, arguments);
   AddPrevious(*del, arguments);
   const CLI::App* const expected =
@@ -245,7 +255,7 @@ void AddDelete(CLI::App& app, Arguments& arguments) {
     }
     // A variable of a script that was left empty must not stand for all keys.
     if (is_range && range->prefix().empty() && range->first().empty() && range->end().empty()) {
-      throw CLI::ValidationError("del", "the range has no bounds; for all keys, write --range '\\x00' ''");
+      throw CLI::ValidationError("del", "the range has no bounds; for all keys, write --range '\\x00' '' --open-ended");
     }
     arguments.has_session = is_range || expected->count_all() > 0;
     if (expected->count_all() > 0) {
@@ -257,6 +267,7 @@ void AddDelete(CLI::App& app, Arguments& arguments) {
       return;
     }
     arguments.run = [=, &arguments](Client& client) {
+      if (bounds->count() > 0 && open_ended->count() == 0) WarnOfOpenSide(arguments.output, *range);
       return is_range ? DeleteRange(client, arguments.output, Completed(arguments, *range), arguments.is_sure)
                       : Delete(client, arguments.output, Completed(arguments, v1::DeleteRequest()), keys->results());
     };

@@ -16,9 +16,12 @@ bool HadConnection(const grpc::ClientContext& context) {
 
 }  // namespace
 
-AttemptEnd EndOf(const grpc::Status& status, const grpc::ClientContext& context) {
-  if (status.ok()) return {};
-  return {.status = status, .detail = ReadErrorDetail(context), .was_sent = HadConnection(context)};
+AttemptEnd EndOf(const grpc::Status& status, const grpc::ClientContext& context, bool never_connected) {
+  // gRPC forgets the peer of a call that times out or is cancelled.
+  const bool was_cut_off =
+      status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED || status.error_code() == grpc::StatusCode::CANCELLED;
+  const bool was_sent = HadConnection(context) || (was_cut_off && !never_connected);
+  return {.status = status, .detail = ReadErrorDetail(context), .was_sent = was_sent};
 }
 
 AttemptError LocalError(absl::StatusCode code, std::string text) {
@@ -95,8 +98,9 @@ Status MakeRequestError(const AttemptError& error, const RequestEnd& request) {
   // The way to the leader says nothing about a refusal that would come again.
   if (request.attempts > 1 && (error.is_transient || request.may_have_run))
     text += StrCat(" (after ", request.attempts, " attempts)");
-  const bool is_unknown = request.is_write && request.may_have_run;
+  const bool is_unknown = (request.is_write || request.changes_cluster) && request.may_have_run;
   if (request.is_write) text.append(is_unknown ? kMayHappen : kNotCarriedOut);
+  if (request.changes_cluster && is_unknown) text.append("; the request may have been executed");
   Status status(error.code, StrCat(request.what, ": ", text));
   v1::ErrorDetail detail = error.detail;
   detail.set_outcome(is_unknown ? v1::ErrorDetail::OUTCOME_UNKNOWN : v1::ErrorDetail::OUTCOME_NOT_EXECUTED);

@@ -22,8 +22,8 @@ struct AttemptEnd {
   bool was_sent = true;
 };
 
-// The end of a finished call.
-AttemptEnd EndOf(const grpc::Status& status, const grpc::ClientContext& context);
+// The end of a failed call. `never_connected`: its channel had no connection during the call.
+AttemptEnd EndOf(const grpc::Status& status, const grpc::ClientContext& context, bool never_connected);
 
 // A failure and its consequences.
 struct AttemptError {
@@ -63,6 +63,7 @@ struct RequestEnd {
   std::string what;  // "put"
   bool is_write = false;
   bool is_read = false;
+  bool changes_cluster = false;
   bool may_have_run = false;
   int attempts = 0;
   uint64_t session = 0;

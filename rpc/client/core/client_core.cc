@@ -327,6 +327,7 @@ void ClientCore::EndWith(Operation& operation, const AttemptError& error, Work& 
       MakeRequestError(told, {.what = operation.name,
                               .is_write = operation.IsWrite(),
                               .is_read = operation.IsRead(),
+                              .changes_cluster = operation.changes_cluster,
                               .may_have_run = operation.may_have_run,
                               .attempts = operation.attempts,
                               .session = operation.session,

@@ -65,8 +65,10 @@ class ClientCore {
                  const CallOptions& call, size_t endpoint = 0) {
     const bool may_take_long = MayTakeLong(request);
     const bool waits_briefly = WaitsBriefly(request);
+    const bool changes_cluster = ChangesCluster(request);
     OperationPtr operation = MakeOperation(kind, std::move(request), std::move(done));
     operation->endpoint = endpoint;
+    operation->changes_cluster = changes_cluster;
     operation->may_be_hedged = kind == Operation::Kind::kLocalRead;
     operation->may_take_long = may_take_long;
     operation->waits_briefly = waits_briefly;
@@ -77,7 +79,7 @@ class ClientCore {
   // Cancels requests under way, and waits for their callbacks. Not on the loop's thread.
   void Close();
   // For calls that bypass the core.
-  v1::KV::Stub& StubOf(size_t endpoint) const { return *lines_[endpoint].kv; }
+  std::shared_ptr<EndpointStubs> StubsOf(size_t endpoint) const { return lines_[endpoint].channel->Get(); }
 
  private:
   using OperationPtr = std::unique_ptr<Operation>;
@@ -87,7 +89,7 @@ class ClientCore {
   // The memory that a request takes beside its own bytes.
   static constexpr size_t kOverheadBytes = 1024;
 
-  std::unique_ptr<Pipeline> MakePipeline(const std::shared_ptr<grpc::Channel>& channel);
+  std::unique_ptr<Pipeline> MakePipeline(EndpointChannel& channel);
 
   struct Work {
     std::vector<Operation*> send;

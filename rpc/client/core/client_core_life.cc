@@ -38,17 +38,16 @@ ClientCore::ClientCore(ClientOptions options)
         for (const EndpointLines& lines : lines_) lines.pipeline->Flush();
       }) {
   for (const std::string& endpoint : options_.endpoints) {
-    const std::shared_ptr<grpc::Channel> channel = MakeClientChannel(endpoint);
-    lines_.push_back({.channel = channel,
-                      .kv = v1::KV::NewStub(channel),
-                      .admin = v1::Admin::NewStub(channel),
-                      .pipeline = MakePipeline(channel)});
+    auto channel = std::make_unique<EndpointChannel>(
+        endpoint, [this, endpoint] { return MakeClientChannel(endpoint, ConnectTimeout(options_.attempt_timeout)); });
+    std::unique_ptr<Pipeline> pipeline = MakePipeline(*channel);
+    lines_.push_back({.channel = std::move(channel), .pipeline = std::move(pipeline)});
   }
   loop_.Start();
 }
 
-std::unique_ptr<Pipeline> ClientCore::MakePipeline(const std::shared_ptr<grpc::Channel>& channel) {
-  return std::make_unique<Pipeline>(v1::KV::NewStub(channel), *loop_.queue(), loop_.clock(),
+std::unique_ptr<Pipeline> ClientCore::MakePipeline(EndpointChannel& channel) {
+  return std::make_unique<Pipeline>(channel, *loop_.queue(), loop_.clock(),
                                     [this, endpoint = lines_.size()](Time when) {
                                       loop_.At(when, [this, endpoint] { lines_[endpoint].pipeline->Expire(); });
                                     });

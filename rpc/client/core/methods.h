@@ -36,10 +36,10 @@ struct Method<kPrepareCall> {
   using Response = ResponseType;
   // Unless the method names another, or the request decides.
   static constexpr auto kKind = Operation::Kind::kWrite;
-  static auto Prepare(const EndpointLines& lines, grpc::ClientContext& context, const Request& request,
+  static auto Prepare(EndpointStubs& stubs, grpc::ClientContext& context, const Request& request,
                       grpc::CompletionQueue& queue) {
-    if constexpr (std::is_same_v<Stub, v1::KV::Stub>) return (*lines.kv.*kPrepareCall)(&context, request, &queue);
-    if constexpr (std::is_same_v<Stub, v1::Admin::Stub>) return (*lines.admin.*kPrepareCall)(&context, request, &queue);
+    if constexpr (std::is_same_v<Stub, v1::KV::Stub>) return (stubs.kv.*kPrepareCall)(&context, request, &queue);
+    if constexpr (std::is_same_v<Stub, v1::Admin::Stub>) return (stubs.admin.*kPrepareCall)(&context, request, &queue);
   }
 };
 
@@ -191,6 +191,13 @@ bool WaitsBriefly(const Request& request) {
   return false;
 }
 
+template <typename Request>
+bool ChangesCluster(const Request& request) {
+  if constexpr (std::is_same_v<Request, v1::ChangeMembersRequest>) return !request.dry_run();
+  return std::is_same_v<Request, v1::TransferLeadershipRequest> || std::is_same_v<Request, v1::CompactRequest> ||
+         std::is_same_v<Request, v1::ClearAlarmsRequest>;
+}
+
 // ---- Operations ----
 
 // What all requests of a method share, whether sent as calls or by a pipeline.
@@ -251,22 +258,32 @@ class UnaryOperation final : public MethodOperation<Method>, private Event {
   void Send(const EndpointLines& lines, ClientLoop& loop) override {
     const Duration left = this->give_up_at - loop.Now();
     context_->set_deadline(gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC), gpr_time_from_nanos(left.count(), GPR_TIMESPAN)));
-    reader_ = Method::Prepare(lines, *context_, this->request_, *loop.queue());
+    stubs_ = lines.channel->Get();
+    was_connected_ = stubs_->State() == GRPC_CHANNEL_READY;
+    reader_ = Method::Prepare(*stubs_, *context_, this->request_, *loop.queue());
     reader_->StartCall();
     reader_->Finish(&this->response_, &status_, ClientLoop::Tag(*this));
   }
 
   void Cancel() override { context_->TryCancel(); }
-  void Withdraw(const EndpointLines& lines) override {
+  void Withdraw(const EndpointLines&) override {
     // Without a connection, the call has not left this process.
-    if (lines.channel->GetState(/*try_to_connect=*/false) != GRPC_CHANNEL_READY) Cancel();
+    if (stubs_->State() != GRPC_CHANNEL_READY) Cancel();
   }
   void Abandon(const EndpointLines&) override { Cancel(); }
   std::unique_ptr<Operation> MakeHedge() const override { return this->template MakeHedgeAs<UnaryOperation>(); }
 
  private:
-  void OnEvent(bool) override { this->EndAttempt(EndOf(status_, *context_)); }
+  void OnEvent(bool) override {
+    if (status_.ok()) return this->EndAttempt({});
+    const grpc_connectivity_state state = stubs_->State();
+    const bool never_connected =
+        !was_connected_ && (state == GRPC_CHANNEL_CONNECTING || state == GRPC_CHANNEL_TRANSIENT_FAILURE);
+    this->EndAttempt(EndOf(status_, *context_, never_connected));
+  }
 
+  std::shared_ptr<EndpointStubs> stubs_;  // of the latest attempt
+  bool was_connected_ = false;            // when it began
   grpc::Status status_;
   std::unique_ptr<grpc::ClientContext> context_;  // of the latest attempt
   std::unique_ptr<grpc::ClientAsyncResponseReader<typename Method::Response>> reader_;

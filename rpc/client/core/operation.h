@@ -12,22 +12,17 @@
 #include <utility>
 #include <vector>
 
-#include <grpcpp/channel.h>
-
 #include "decree/consistency.h"
-#include "decree/v1/admin.grpc.pb.h"
-#include "decree/v1/kv.grpc.pb.h"
 #include "rpc/client/core/attempt_error.h"
 #include "rpc/client/core/client_loop.h"
+#include "rpc/client/core/endpoint_channel.h"
 #include "rpc/client/core/pipeline.h"
 
 namespace decree::rpc {
 
-// The stubs and the pipeline of one endpoint, over one channel.
+// The channel and the pipeline of one endpoint.
 struct EndpointLines {
-  std::shared_ptr<grpc::Channel> channel;
-  std::unique_ptr<v1::KV::Stub> kv;
-  std::unique_ptr<v1::Admin::Stub> admin;
+  std::unique_ptr<EndpointChannel> channel;
   std::unique_ptr<Pipeline> pipeline;
 };
 
@@ -82,6 +77,8 @@ class Operation {
   // It was called off, and ends so when its attempt does, unless that succeeds.
   std::optional<AttemptError> aborted;
   std::optional<std::stop_callback<std::function<void()>>> on_stop;
+
+  bool changes_cluster = false;  // an operator's request whose outcome can be unknown, like that of a write
 
   // Of a read that any node can answer.
   bool may_be_hedged = false;

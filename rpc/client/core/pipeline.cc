@@ -24,9 +24,9 @@ AttemptEnd ErrorIn(v1::RequestError& error) {
 
 }  // namespace
 
-Pipeline::Pipeline(std::unique_ptr<v1::KV::Stub> stub, grpc::CompletionQueue& queue, const Clock& clock,
+Pipeline::Pipeline(EndpointChannel& channel, grpc::CompletionQueue& queue, const Clock& clock,
                    std::function<void(Time)> expire_at)
-    : stub_(std::move(stub)), queue_(queue), clock_(clock), expire_at_(std::move(expire_at)) {}
+    : channel_(channel), queue_(queue), clock_(clock), expire_at_(std::move(expire_at)) {}
 
 // ---- Requests ----
 
@@ -77,7 +77,7 @@ void Pipeline::FlushLocked() {
   if (state_ != State::kClosed || is_closing_) return;
   state_ = State::kOpening;
   context_ = std::make_unique<grpc::ClientContext>();
-  stream_ = stub_->PrepareAsyncPipeline(context_.get(), &queue_);
+  stream_ = channel_.Get()->kv.PrepareAsyncPipeline(context_.get(), &queue_);
   stream_->StartCall(Tag(started_));
 }
 

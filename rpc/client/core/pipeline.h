@@ -27,6 +27,7 @@
 #include "decree/v1/kv.grpc.pb.h"
 #include "paxos/base/time.h"
 #include "rpc/client/core/attempt_error.h"
+#include "rpc/client/core/endpoint_channel.h"
 #include "rpc/loop/event.h"
 
 namespace decree::rpc {
@@ -50,9 +51,9 @@ class Pipeline {
     bool was_sent_ = false;
   };
 
-  // `queue` must outlive the pipeline, which must be closed before it is destroyed, if it was ever used. `expire_at` is
-  // told when to call `Expire` next, on whichever thread sends.
-  Pipeline(std::unique_ptr<v1::KV::Stub> stub, grpc::CompletionQueue& queue, const Clock& clock,
+  // `channel` and `queue` must outlive the pipeline, which must be closed before it is destroyed, if it was ever used.
+  // `expire_at` is told when to call `Expire` next, on whichever thread sends.
+  Pipeline(EndpointChannel& channel, grpc::CompletionQueue& queue, const Clock& clock,
            std::function<void(Time)> expire_at);
   Pipeline(const Pipeline&) = delete;
   Pipeline& operator=(const Pipeline&) = delete;
@@ -103,7 +104,7 @@ class Pipeline {
   void* Tag(Event& event);
   Request* Take(uint64_t id);
 
-  const std::unique_ptr<v1::KV::Stub> stub_;
+  EndpointChannel& channel_;
   grpc::CompletionQueue& queue_;
   const Clock& clock_;
   const std::function<void(Time)> expire_at_;

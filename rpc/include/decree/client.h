@@ -141,6 +141,7 @@ class Client {
   // These ask one node, without retries. `endpoint` is an index into `ClientOptions::endpoints`.
   Result<v1::NodeStatusResponse> NodeStatus(size_t endpoint, const CallOptions& options = {});
   Future<v1::NodeStatusResponse> AsyncNodeStatus(size_t endpoint, const CallOptions& options = {});
+  CallHandle StartNodeStatus(size_t endpoint, Callback<v1::NodeStatusResponse> done, const CallOptions& options = {});
   Result<v1::ReadBackupResponse> ReadBackup(size_t endpoint, v1::ReadBackupRequest request,
                                             const CallOptions& options = {});
 

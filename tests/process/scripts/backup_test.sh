@@ -51,7 +51,8 @@ expect 0 decree export "$work/again"
 cmp <(sed 's/^# decree export.*//' "$work/keys") <(sed 's/^# decree export.*//' "$work/again") || fail "the keys differ"
 expect 0 decree status --json && says '"store_epoch":2'
 expect 0 decree put colour green
-[ "$(sed -n 's/.*revision \([0-9]*\).*/\1/p' "$work/out")" -gt "$revision" ] || fail "revisions have begun anew"
+[ "$(sed -n 's/.*revision \([0-9]*\).*/\1/p' "$work/out")" -gt $((revision + 2 ** 32)) ] || fail "revisions have not jumped"
+[ "$(stat -c %a "$work/backup" "$work/again" | sort -u)" = 600 ] || fail "others can read a backup or an export"
 expect 1 new up --backup "$work/backup" && says "holds a cluster already, and a backup becomes a new one"
 expect 0 new roll
 # Members come, though the log does not go back to the beginning.

@@ -240,6 +240,13 @@ expect 2 decree list --count --keys-only
 expect 1 decree del --prefix users/ </dev/null && says "add --yes"
 expect 2 decree del --prefix '' --yes && says "the range has no bounds"
 expect 2 decree del --range '' '' --yes && says "the range has no bounds"
+expect 2 decree del --prefix log/ --prefix users/ --yes && says "given more than once"
+expect 2 decree del --range a b --range c d --yes
+expect 2 decree put k v --guard a@1 --guard b@1 && says "given more than once"
+expect 2 decree cas k v --expect a --expect b && says "given more than once"
+expect 0 decree del --range '\xff\xff' '' --yes && says "END of --range is empty"
+expect 0 decree del --range '\xff\xff' '' --yes --json && says '^{"warning":"END of --range is empty'
+expect 0 decree del --range '\xff\xff' '' --yes --open-ended && never_says warning
 expect 2 decree get --prefix users/ && says "write decree list PREFIX"
 expect 2 decree del && says "either KEY, one or several, or --prefix"
 for key in one two; do expect 0 decree put "$key" 1; done
@@ -386,9 +393,9 @@ expect 0 decree alarm clear && says "no alarms"
 expect 2 decree alarm
 
 # ---- Upgrades ----
-expect 0 decree upgrade finish --dry-run && says "Nothing was changed" && says "speaks feature level 5"
-expect 0 decree upgrade finish && says "Every member speaks feature level 5"
-expect 0 decree upgrade finish --json && says '"feature_level":5'
+expect 0 decree upgrade finish --dry-run && says "Nothing was changed" && says "speaks feature level 6"
+expect 0 decree upgrade finish && says "Every member speaks feature level 6"
+expect 0 decree upgrade finish --json && says '"feature_level":6'
 expect 2 decree upgrade
 
 # ---- One command takes one slot of the log ----
@@ -594,6 +601,15 @@ expect 0 decree status && says "^version [0-9.]* (n1, n3) and next (n2)$"
 DECREE_BIN=$work/next expect 0 cluster roll
 expect 0 decree upgrade finish --timeout 15
 expect 0 decree get colour --endpoints "127.0.0.1:$port"
+expect 0 cluster down
+# Commands that first look for a node retry until their timeout.
+waiting=()
+for command in "export -" "backup $work/late.backup" "member list" "alarm list"; do
+  # shellcheck disable=SC2086  # The command has several words.
+  decree $command --timeout 25s >/dev/null & waiting+=($!)
+done
+DECREE_BIN=$work/next expect 0 cluster up
+for pid in "${waiting[@]}"; do wait "$pid" || fail "a command has not waited for the nodes to start"; done
 expect 0 cluster down
 expect 1 "$DECREE_BIN/decreed" backup --data "$work/cluster/n1" "$work/backup" && says "install version next"
 

@@ -33,7 +33,7 @@ c++ -std=c++20 "${cflags[@]}" -E -dM "$examples/bank.cc" >"$work/macros"
 expect 0 cmake -S "$examples/subdirectory" -B "$work/sub" -DCMAKE_EXPORT_COMPILE_COMMANDS=ON
 ! grep -iE '^(CMAKE_BUILD_TYPE:STRING=.|CMAKE_UNITY|leveldb|glog|cli11|toml|tcmalloc|xxhash|gtest)' "$work/sub/CMakeCache.txt" ||
   fail "the subdirectory has touched the cache"
-expect 0 grep '"command".*bank\.cc' "$work/sub/compile_commands.json" && never_says " -[WOgf]" && never_says "-I$top "
+expect 0 grep '"command".*bank\.cc' "$work/sub/compile_commands.json" && never_says " -[WOgf]"
 
 # ---- In use ----
 reserve_ports

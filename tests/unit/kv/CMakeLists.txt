@@ -9,6 +9,7 @@ decree_test(NAME kv_test LABEL unit
     key_index_test.cc
     key_operations_test.cc
     key_range_test.cc
+    legacy_test.cc
     needs_test.cc
     newest_records_test.cc
     overlay_test.cc
@@ -17,6 +18,7 @@ decree_test(NAME kv_test LABEL unit
     received_state_test.cc
     record_cache_test.cc
     restored_state_test.cc
+    revision_jumps_test.cc
     revision_times_test.cc
     room_wait_test.cc
     sessions_test.cc

@@ -51,6 +51,12 @@ inline std::string CompactCommand(uint64_t revision) {
   return command.SerializeAsString();
 }
 
+inline std::string JumpCommand(uint64_t clock_us) {
+  v1::Command command;
+  command.mutable_jump()->set_clock_us(clock_us);
+  return command.SerializeAsString();
+}
+
 // The command of a session, under a number, with the floor.
 inline std::string InSession(uint64_t session, uint64_t number, uint64_t floor, const std::string& bytes) {
   v1::Command command;

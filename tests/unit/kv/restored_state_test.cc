@@ -101,5 +101,29 @@ TEST_F(RestoredStateTest, WhatNoNodeHasWrittenIsRefused) {
   EXPECT_THAT(*files_.List(kDataPath), testing::ElementsAre("store")) << "nothing is left of them";
 }
 
+TEST_F(RestoredStateTest, JumpsOncePerRestoreAndKeepsTheHistoryReadable) {
+  constexpr uint64_t kClockUs = uint64_t{1} << 50;
+  const uint64_t before = source_->machine().state().revision;
+  EXPECT_EQ(source_->ApplyOne(JumpCommand(kClockUs)).revision(), kClockUs);
+  EXPECT_EQ(source_->ApplyOne(JumpCommand(2 * kClockUs)).revision(), kClockUs);
+  ASSERT_TRUE(Restore(Pieces()).ok());
+  EXPECT_FALSE(target_->machine().jumps().HasJumpedIn(target_->machine().state().epoch));
+  const uint64_t jumped = target_->ApplyOne(JumpCommand(kClockUs + 7)).revision();
+  EXPECT_EQ(jumped, kClockUs + RevisionJumps::kDistanceMin + 7);
+  EXPECT_EQ(target_->ApplyOne(PutCommand("key30", "new")).revision(), jumped + 1);
+  for (const uint64_t revision : {before, before + 1, jumped})
+    EXPECT_EQ(All(*target_, revision), All(*source_, before));
+
+  target_->ApplyOne(CompactCommand(jumped + 1));
+  while (target_->RemoveSome()) {
+  }
+  target_->Checkpoint();
+  target_.reset();
+  OpenStore again(
+      files_, [] {}, "n2");
+  EXPECT_EQ(again.machine().jumps().all().size(), 2u);
+  EXPECT_EQ(again.ValueOf("key30"), "new");
+}
+
 }  // namespace
 }  // namespace decree::kv

@@ -146,7 +146,7 @@ TEST_F(StoreEnvTest, AFileIsReadAtAnyOffsetAndFromItsBeginning) {
 
 TEST_F(StoreEnvTest, WhatIsAbsentIsToldFromWhatCannotBeRead) {
   leveldb::RandomAccessFile* opened = nullptr;
-  EXPECT_TRUE(env_.NewRandomAccessFile("store/absent", &opened).IsNotFound());
+  EXPECT_TRUE(env_.NewRandomAccessFile("store/absent", &opened).IsCorruption());
   EXPECT_EQ(opened, nullptr);
   Write("store/000004.ldb", "bytes");
   ASSERT_TRUE(env_.NewRandomAccessFile("store/000004.ldb", &opened).ok());

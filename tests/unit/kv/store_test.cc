@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -79,6 +80,34 @@ TEST(StoreTest, NothingIsOpenedForAReadFromMemory) {
   env.RunScheduled();
 }
 
+// A store with one table, which LevelDB has not opened yet.
+class OneTableTest : public BareStoreTest {
+ protected:
+  OneTableTest() {
+    WriteTable();
+    env_.RunScheduled();
+    store_.reset();
+    store_ = Store::Open(kStorePath, files_, {}, env_).value();
+    const std::vector<std::string> names = files_.List(kStorePath).value();
+    table_ =
+        StrCat(kStorePath, "/", *std::ranges::find_if(names, [](const auto& name) { return name.ends_with(".ldb"); }));
+  }
+  void WriteTable() {
+    leveldb::WriteBatch batch;
+    batch.Put("k", "v");
+    store_->Write(batch);
+    CHECK(store_->Flush().ok());
+  }
+
+  std::string table_;
+};
+
+TEST_F(OneTableTest, VanishedTableIsDamageAndNoMissingKey) {
+  ASSERT_TRUE(files_.Remove(table_).ok());
+  EXPECT_TRUE(absl::IsDataLoss(store_->FileChecks().at(0).run()));
+  EXPECT_EXIT(store_->Get("k"), testing::ExitedWithCode(1), "is damaged: .*the table file is missing");
+}
+
 // ---- On the machine's own files ----
 
 class StoreOnDiskTest : public testing::Test {
@@ -118,6 +147,26 @@ TEST_F(StoreOnDiskTest, AStoreKeepsWhatItHasFlushedAndIsNotMapped) {
   EXPECT_FALSE(store->Get("key299").has_value()) << "there is no log to take it from";
   EXPECT_GT(store->SizeBytes(), 0u);
   EXPECT_THAT(Maps(), testing::Not(testing::HasSubstr(".ldb")));
+}
+
+TEST_F(StoreOnDiskTest, ScrubIgnoresATableThatIsTruncatedAfterAMerge) {
+  const std::shared_ptr<Store> store = Open();
+  const auto write_table = [&store] {
+    leveldb::WriteBatch batch;
+    batch.Put("k", "v");
+    store->Write(batch);
+    ASSERT_TRUE(store->Flush().ok());
+  };
+  write_table();
+  const paxos::FileCheck check = store->FileChecks().at(0);
+  std::filesystem::path table;
+  for (const auto& file : std::filesystem::directory_iterator(path_)) {
+    if (file.path().extension() == ".ldb") table = file.path();
+  }
+  write_table();
+  ASSERT_TRUE(store->Merge("a", "z"));
+  std::ofstream(table) << "half removed";
+  EXPECT_EQ(check.run(), OkStatus());
 }
 
 TEST_F(StoreOnDiskTest, ADirectoryIsOpenedOnce) {

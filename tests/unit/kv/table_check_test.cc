@@ -48,7 +48,9 @@ TEST(TableCheckTest, FindsWhatTheDiskHasLost) {
   EXPECT_THAT(found, HasSubstr("Run `decreed rebuild --data data`"));
 
   ASSERT_TRUE(files.Remove(StrCat(kStorePath, "/", *table)).ok());
-  for (const paxos::FileCheck& check : checks) EXPECT_TRUE(check.run().ok()) << "it was merged into others";
+  found.clear();
+  for (const paxos::FileCheck& check : checks) found += std::string(check.run().message());
+  EXPECT_THAT(found, HasSubstr("is damaged")) << "LevelDB still lists the table";
 }
 
 }  // namespace

@@ -20,6 +20,7 @@ decree_test(NAME rpc_test LABEL unit
     client/transaction_test.cc
     directory/directory_backup_test.cc
     directory/disk_gauge_test.cc
+    directory/file_system_kind_test.cc
     directory/rebuild_test.cc
     directory/store_upkeep_test.cc
     failure_test.cc
@@ -71,4 +72,5 @@ decree_test(NAME rpc_test LABEL unit
     process/service_manager_test.cc
     process/signals_test.cc
     recent_problems_test.cc
+    renewing_channel_test.cc
   LIBRARIES decree::rpc decree::rpc_process decree::client decree::proto_services decree_cli decree_test_support)

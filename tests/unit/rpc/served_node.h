@@ -42,7 +42,8 @@ class KeptMessages final : public paxos::Transport {
 class ServedNode {
  public:
   // Node 1 of so many. Alone, it leads as soon as it is turned for a while.
-  explicit ServedNode(uint32_t members, const Admission::Limits& limits = {}, const paxos::Options& core = {})
+  explicit ServedNode(uint32_t members, const Admission::Limits& limits = {}, const paxos::Options& core = {},
+                      bool must_jump = false)
       : admission_(loop_, limits), log_(1, paxos::Voters(members)) {
     EXPECT_TRUE(port_.Bind().ok());
     EXPECT_TRUE(port_.Serve().ok());
@@ -52,7 +53,7 @@ class ServedNode {
     node_ = *std::move(node);
     kv_ = std::make_unique<KvService>(
         loop_, port_.methods(), *node_, *machine_, forwarder_,
-        KvService::Bounds{.admission = admission_, .forwarded = forwarded_, .answers = answers_});
+        KvService::Bounds{.admission = admission_, .forwarded = forwarded_, .answers = answers_}, must_jump);
     report_ = std::make_unique<NodeStatusReport>(Sources());
     admin_ = std::make_unique<AdminService>(loop_, port_.methods(), *node_, *report_);
     backups_ =
@@ -81,6 +82,7 @@ class ServedNode {
     env_.RunScheduled();
     kv_->AfterTurn();
     admin_->AfterTurn();
+    health_->SetReady(kv_->IsReady());
   }
   void TurnUntil(const std::function<bool()>& condition) {
     const Time limit = clock_.Now() + Seconds(20);

@@ -154,5 +154,19 @@ TEST_F(DifferingStatesTest, WhereNoMajorityIsKnownNothingIsWrittenUntilThereIs) 
   EXPECT_FALSE(cluster_.replica(2).may_serve()) << "it is still wrong";
 }
 
+TEST_F(DifferingStatesTest, SendsNoSnapshotOfADisputedState) {
+  const auto sends_snapshot = [this] {
+    const Envelope request = From(2, 1, SnapshotRequest{.number = 1});
+    return !cluster_.Inject(1, request).snapshot_reads.empty();
+  };
+  ASSERT_TRUE(cluster_.Elect(1));
+  cluster_.Pass(Seconds(2));
+  EXPECT_TRUE(sends_snapshot());
+  cluster_.Crash(3);
+  Falsify(2);
+  Write(Seconds(6));
+  EXPECT_FALSE(sends_snapshot());
+}
+
 }  // namespace
 }  // namespace decree::paxos

@@ -40,7 +40,33 @@ TEST_F(DiskRoomTest, OneFullDiskHoldsNothingUp) {
   EXPECT_EQ(cluster_.Propose(leader_, "put"), ProposeResult::kQueued);
   Settle();
   EXPECT_THAT(cluster_.Applied(leader_), ElementsAre("put"));
-  EXPECT_THAT(cluster_.Applied(Other(1)), ElementsAre("put")) << "it is chosen, and there is still room for it";
+}
+
+TEST_F(DiskRoomTest, FullFollowerKeepsItsReserveUntilItHasSpace) {
+  SetRoom(Other(1), Room::kNone);
+  Settle();
+  cluster_.Propose(leader_, "put");
+  cluster_.Pass(Seconds(3));
+  EXPECT_THAT(cluster_.Applied(Other(1)), IsEmpty());
+  EXPECT_TRUE(cluster_.replica(Other(1)).IsHeldBackByDisk());
+  SetRoom(Other(1), Room::kToFree);
+  cluster_.Pass(Seconds(3));
+  EXPECT_THAT(cluster_.Applied(Other(1)), ElementsAre("put"));
+  EXPECT_FALSE(cluster_.replica(Other(1)).IsHeldBackByDisk());
+}
+
+TEST_F(DiskRoomTest, FullFollowerHelpsToElectALeaderThatServesReads) {
+  SetRoom(Other(1), Room::kNone);
+  Settle();
+  cluster_.Propose(leader_, "put");
+  Settle();
+  cluster_.Crash(leader_);
+  cluster_.Pass(Seconds(5));
+  const uint32_t next = cluster_.ElectAny();
+  ASSERT_NE(next, 0u);
+  cluster_.Read(next, 7);
+  Settle();
+  EXPECT_THAT(cluster_.Granted(next), SizeIs(1));
 }
 
 TEST_F(DiskRoomTest, WithoutAQuorumWithRoomOnlyWhatFreesItIsProposed) {

@@ -224,35 +224,36 @@ TEST_F(MemberChangesTest, WhoIsNoMemberGetsNoPromise) {
   EXPECT_NE(cluster_.replica(voter).promised().node, NodeId(5));
 }
 
-// The change is chosen, and the slot before it is not, when the leader has to begin again.
-TEST_F(MemberChangesTest, ANewLeaderDoesNotPassAChangeThatItKnows) {
+TEST_F(MemberChangesTest, ProposesAChangeOnlyAfterAllEarlierSlotsAreChosen) {
   const Slot open = cluster_.replica(leader_).chosen_index().Next();
-  const auto is_for_open_slot = [open](const Envelope& it) {
+  cluster_.passes = [open](const Envelope& it) {
     const auto* const accepted = std::get_if<Accepted>(&it.message);
-    return accepted != nullptr && std::count(accepted->slots.begin(), accepted->slots.end(), open) > 0;
+    return accepted == nullptr || std::count(accepted->slots.begin(), accepted->slots.end(), open) == 0;
   };
-  cluster_.passes = [=](const Envelope& it) { return !is_for_open_slot(it); };
   ASSERT_EQ(cluster_.Propose(leader_, "before"), ProposeResult::kQueued);
   cluster_.Pass(Milliseconds(1));
   EXPECT_TRUE(absl::IsUnavailable(cluster_.ChangeMembers(leader_, Newcomer(4), false)));
-  cluster_.Pass(Milliseconds(20));
-  const SlotVote* const change = cluster_.replica(leader_).acceptor().VoteAt(open.Next());
-  ASSERT_TRUE(change != nullptr && change->chosen);
-  cluster_.passes = [=](const Envelope& it) {
-    return !std::holds_alternative<HeartbeatAck>(it.message) && !is_for_open_slot(it);
-  };
-  for (int i = 0; i < 100 && cluster_.replica(leader_).role() == Role::kLeader; ++i) cluster_.Pass(Milliseconds(20));
-  cluster_.passes = [=, this](const Envelope& it) {
-    const bool is_rival = std::holds_alternative<Poll>(it.message) && it.from != NodeId(leader_);
-    return !is_rival && !is_for_open_slot(it);
-  };
-  ASSERT_EQ(cluster_.ElectAny(), leader_);
   ASSERT_EQ(cluster_.Propose(leader_, "after"), ProposeResult::kQueued);
   cluster_.Pass(Milliseconds(20));
-  EXPECT_EQ(cluster_.replica(leader_).acceptor().last_slot(), open.Next()) << "nothing is proposed behind the change";
+  EXPECT_EQ(cluster_.replica(leader_).acceptor().last_slot(), open);
   cluster_.LoseNothing();
-  cluster_.Pass(Milliseconds(500));
+  cluster_.Pass(Seconds(1));
   EXPECT_THAT(cluster_.Applied(leader_), testing::IsSupersetOf({"before", "configuration", "after"}));
+}
+
+TEST_F(MemberChangesTest, NewLeaderWaitsForAllMembersBeforeItRejectsAChangeAsRisky) {
+  ASSERT_TRUE(Change(Newcomer(4)).ok());
+  cluster_.Pass(Seconds(1));
+  const uint32_t heir = Follower();
+  cluster_.passes = [](const Envelope& it) {
+    return it.from != NodeId(4) || !std::holds_alternative<HeartbeatAck>(it.message);
+  };
+  ASSERT_EQ(cluster_.Transfer(leader_, NodeId(heir)), TransferResult::kBegun);
+  cluster_.Pass(Milliseconds(20));
+  ASSERT_EQ(cluster_.replica(heir).role(), Role::kLeader);
+  EXPECT_TRUE(absl::IsUnavailable(cluster_.ChangeMembers(heir, PromoteMember{NodeId(4)}, false)));
+  cluster_.Pass(Seconds(3));
+  EXPECT_TRUE(absl::IsFailedPrecondition(cluster_.ChangeMembers(heir, PromoteMember{NodeId(4)}, false)));
 }
 
 // The leader knows that node 4 has taken another's place, and dies before it can say so. The two that are left make a

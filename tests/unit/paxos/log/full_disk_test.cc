@@ -71,5 +71,16 @@ TEST_F(LogOnFullDiskTest, GoesOnWhenThereIsRoomAndHasLostNothing) {
   EXPECT_GT(refused_, 10);
 }
 
+TEST_F(LogOnFullDiskTest, MakesAPromiseDurableWhileAVoteWaitsForSpace) {
+  files_.SetFreeBytes(0);
+  const RecordBatch batch{.ticket = Ticket(1), .records = {AcceptedAt(1, std::string(20'000, 'x')), PromiseOf(5)}};
+  ASSERT_FALSE(log_->Append({&batch, 1}));
+  EXPECT_EQ(log_->durable_promise().round, 5u);
+  files_.SetFreeBytes(SimulatedFileSystem::kUnlimited);
+  LosePower();
+  Open();
+  EXPECT_EQ(log_->recovered().promised.round, 5u);
+}
+
 }  // namespace
 }  // namespace decree::paxos

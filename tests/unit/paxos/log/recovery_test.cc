@@ -183,13 +183,37 @@ TEST_F(RecoveryTest, AnotherFormatIsRefusedInPlainWords) {
   // The version is the four bytes behind checksum and kind; the checksum covers it, so another
   // program's file is made as it would.
   const std::string body = "whatever another program writes";
-  for (const auto& [version, what] :
-       {std::pair(kLogFormatVersion + 1, "start a newer decreed"), std::pair(kLogFormatVersion - 1, "decree export")}) {
-    files_.SetContents("log/identity", EncodeBlock(BlockKind::kIdentity, body, version));
-    const auto log = TryOpen();
-    EXPECT_TRUE(absl::IsFailedPrecondition(log.status()));
-    EXPECT_THAT(log.status().ToString(), HasSubstr(what));
-  }
+  files_.SetContents("log/identity", EncodeBlock(BlockKind::kIdentity, body, kLogFormatVersion + 1));
+  const auto log = TryOpen();
+  EXPECT_TRUE(absl::IsFailedPrecondition(log.status()));
+  EXPECT_THAT(log.status().ToString(), HasSubstr("start a newer decreed"));
+}
+
+TEST_F(RecoveryTest, OpeningALogOfFormatOneKeepsItsFilesInThatFormat) {
+  Append({PromiseOf(3), AcceptedAt(1, "a", 3)});
+  Kill();
+  LogIdentity legacy = MakeIdentity();
+  legacy.format = 1;
+  files_.SetContents("log/identity", EncodeIdentity(legacy));
+  Open();
+  EXPECT_EQ(log_->identity(), legacy);
+  EXPECT_EQ(log_->recovered().promised.round, 3u);
+  EXPECT_EQ(FormatOfBlock(files_.Contents("log/promise")), 1u);
+}
+
+TEST_F(RecoveryTest, KeepsTheMembersAndIgnoresADamagedCopy) {
+  Configuration members = MakeIdentity().founding;
+  members.members[2].peer_address = "moved:1";
+  log_->KeepMembers({.slot = Slot(7), .configuration = members});
+  LosePower();
+  Open();
+  ASSERT_TRUE(log_->recovered().members.has_value());
+  EXPECT_EQ(log_->recovered().members->slot, Slot(7));
+  EXPECT_EQ(log_->recovered().members->configuration, members);
+  Kill();
+  files_.Rot("log/members", 30);
+  Open();
+  EXPECT_FALSE(log_->recovered().members.has_value());
 }
 
 // ---- Any crash, anywhere ----

@@ -400,7 +400,7 @@ TEST_F(NodeTest, DamageInTheLogIsToldWhenAPeerAsksForWhatIsThere) {
       From(3, 1, Fetch{.stream = 1, .number = 1, .position = {Slot(1)}, .last_slot = Slot(1), .credit = 1}));
   node->Turn();
   node->Turn();
-  EXPECT_THAT(node->TakeProblems(), ElementsAre("the log is damaged"));
+  EXPECT_THAT(node->TakeProblems(), ElementsAre(testing::StartsWith("the log is damaged. First wait until n3")));
   ASSERT_THAT(transport_.sent, SizeIs(1));
   EXPECT_TRUE(std::get<FetchAnswer>(transport_.sent[0].message).IsEmpty()) << "the peer asks another";
 }

@@ -213,5 +213,31 @@ TEST_F(AdminServiceTest, AHealthWatchTakesOneRequest) {
   EXPECT_EQ(client_.Status(watch).error_code(), StatusCode::INVALID_ARGUMENT);
 }
 
+TEST_F(AdminServiceTest, ServesTheDeprecatedStatusMethod) {
+  node_.AwaitLeadership();
+  node_.problems = [] { return std::vector<std::string>{"the roof leaks"}; };
+  const v1::StatusResponse status =
+      client_.AnswerTo<v1::StatusResponse>(client_.Send("/decree.v1.Admin/Status", v1::StatusRequest())).response;
+  EXPECT_EQ(status.role(), "leader");
+  EXPECT_EQ(status.members(0).client_address(), paxos::Voters(1).members[0].client_address);
+  EXPECT_THAT(status.problems(), Contains("the roof leaks"));
+}
+
+TEST_F(AdminServiceTest, HealthOfTheKvServiceReportsReadiness) {
+  using grpc::health::v1::HealthCheckResponse;
+  const auto check = [this](const std::string& service) {
+    grpc::health::v1::HealthCheckRequest request;
+    request.set_service(service);
+    return client_.AnswerTo<HealthCheckResponse>(client_.Send("/grpc.health.v1.Health/Check", request))
+        .response.status();
+  };
+  node_.is_stuck = true;
+  EXPECT_EQ(check(""), HealthCheckResponse::SERVING);
+  EXPECT_EQ(check("decree.v1.KV"), HealthCheckResponse::NOT_SERVING);
+  node_.is_stuck = false;
+  node_.AwaitLeadership();
+  EXPECT_EQ(check("decree.v1.KV"), HealthCheckResponse::SERVING);
+}
+
 }  // namespace
 }  // namespace decree::rpc

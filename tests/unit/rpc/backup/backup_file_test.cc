@@ -102,5 +102,17 @@ TEST_F(BackupFileTest, WhatDoesNotBelongThereIsNoBackup) {
   EXPECT_THAT(Read(), HasSubstr("this is no backup"));
 }
 
+TEST_F(BackupFileTest, IsPrivateEvenIfItReplacesAPublicFile) {
+  namespace fs = std::filesystem;
+  for (const std::string& path : {file_, file_ + ".part"}) {
+    std::ofstream(path) << "old";
+    fs::permissions(path, fs::perms::all);
+  }
+  auto writer = BackupFileWriter::Open(file_);
+  ASSERT_TRUE((*writer)->Write(Head()).ok());
+  ASSERT_TRUE((*writer)->Finish().ok());
+  EXPECT_EQ(fs::status(file_).permissions(), fs::perms::owner_read | fs::perms::owner_write);
+}
+
 }  // namespace
 }  // namespace decree::rpc

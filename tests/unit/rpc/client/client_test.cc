@@ -1,6 +1,7 @@
 // The client against nodes that are silent, or of no use.
 
 #include "decree/client.h"
+#include "decree/v1/admin.grpc.pb.h"
 
 #include <algorithm>
 #include <atomic>
@@ -238,6 +239,45 @@ TEST(ClientTest, WhatOlderNodesWouldIgnoreIsSentSoThatTheyRefuseIt) {
   EXPECT_TRUE(node.AwaitBatch().requests(0).has_guarded_compare_and_swap());
   client->Start(FromText<v1::RangeRequest>("prefix: 'a'"), ignore);
   EXPECT_TRUE(node.AwaitBatch().requests(0).has_range());
+}
+
+// Receives leader transfers, and never responds.
+class StuckAdmin final : public v1::Admin::Service {
+ public:
+  grpc::Status TransferLeadership(grpc::ServerContext*, const v1::TransferLeadershipRequest*,
+                                  v1::TransferLeadershipResponse*) override {
+    arrived.count_down();
+    released.wait();
+    return grpc::Status::OK;
+  }
+
+  std::latch arrived{1};
+  std::latch released{1};
+};
+
+TEST(ClientTest, TransferThatWasSentAndCancelledMayHaveHappened) {
+  StuckAdmin admin;
+  int port = 0;
+  const auto server = grpc::ServerBuilder()
+                          .AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port)
+                          .RegisterService(&admin)
+                          .BuildAndStart();
+  const auto client = Client::Create({.endpoints = {StrCat("127.0.0.1:", port)}, .timeout = Seconds(60)});
+  std::stop_source stop;
+  auto transfer = (*client)->Async(v1::TransferLeadershipRequest(), {.stop = stop.get_token()});
+  admin.arrived.wait();
+  stop.request_stop();
+  const CallStatus status = transfer.Get().status();
+  admin.released.count_down();
+  EXPECT_TRUE(status.may_have_happened()) << status;
+  EXPECT_THAT(status.message(), testing::HasSubstr("may have been executed"));
+}
+
+TEST(ClientTest, TransferThatNeverConnectedHasNotHappened) {
+  const SilentPort silent;
+  const auto client = Client::Create({.endpoints = {silent.address()}, .timeout = Milliseconds(300)});
+  const CallStatus status = (*client)->TransferLeadership(0).status();
+  EXPECT_FALSE(status.ok() || status.may_have_happened()) << status;
 }
 
 }  // namespace

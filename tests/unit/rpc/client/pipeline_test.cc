@@ -110,13 +110,15 @@ class PipelineTest : public testing::Test {
   grpc::CompletionQueue queue_;
   std::unique_ptr<FakeNode> node_;
   std::vector<Time> expires_;
+  EndpointChannel channel_;
   Pipeline pipeline_;
 
  private:
   explicit PipelineTest(std::unique_ptr<FakeNode> node)
       : node_(std::move(node)),
-        pipeline_(v1::KV::NewStub(grpc::CreateChannel(node_->address(), grpc::InsecureChannelCredentials())), queue_,
-                  clock_, [this](Time when) { expires_.push_back(when); }) {}
+        channel_(node_->address(),
+                 [this] { return grpc::CreateChannel(node_->address(), grpc::InsecureChannelCredentials()); }),
+        pipeline_(channel_, queue_, clock_, [this](Time when) { expires_.push_back(when); }) {}
 };
 
 TEST_F(PipelineTest, WhatGathersGoesInOneBatchAndAnswersComeInAnyOrder) {

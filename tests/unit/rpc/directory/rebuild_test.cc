@@ -3,7 +3,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "kv/state_machine.h"
 #include "kv/store/store_home.h"
+#include "paxos/node/node.h"
 #include "rpc/directory/data_directory.h"
 #include "tests/support/simulated_file_system.h"
 
@@ -48,24 +50,19 @@ class RebuildTest : public testing::Test {
     (*log)->DropUpTo(Slot(9));
   }
   StatusOr<std::string> Rebuild() {
-    return RebuildStore(server_, files_, [this](const paxos::LogIdentity& self, Slot slot) {
-      EXPECT_EQ(self.node, paxos::NodeId(1));
-      asked_for_.push_back(slot);
-      return known_;
-    });
-  }
-
-  static v1::Member KnownAt(const std::string& peer_address, const std::string& client_address) {
-    v1::Member member;
-    member.set_id(1);
-    member.set_peer_address(peer_address);
-    member.set_client_address(client_address);
-    return member;
+    return RebuildStore(server_, files_,
+                        [this](const paxos::LogIdentity& self, const paxos::Configuration& members, Slot slot) {
+                          EXPECT_EQ(self.node, paxos::NodeId(1));
+                          asked_for_.push_back(slot);
+                          members_ = members;
+                          return known_;
+                        });
   }
 
   paxos::SimulatedFileSystem files_{1};
   ServerOptions server_;
-  StatusOr<v1::Member> known_ = KnownAt("a:1", "a:2");  // to whoever could give it a state
+  Status known_;  // whether another node has a state
+  paxos::Configuration members_;
   std::vector<Slot> asked_for_;
 };
 
@@ -89,10 +86,24 @@ TEST_F(RebuildTest, WhereTheLogWasTrimmedTheStateComesFromAnotherNode) {
   EXPECT_THAT(*done, HasSubstr("takes in that of another node"));
   EXPECT_FALSE(files_.Exists("data/store/table") || files_.Exists("data/store-2/table"));
   EXPECT_TRUE(files_.Exists("data/store.replaced"));
-  EXPECT_THAT(*done, Not(HasSubstr("--listen")));
-  known_ = KnownAt("z:1", "z:2");
-  EXPECT_THAT(*Rebuild(), HasSubstr("--listen-client z:2 --listen-peer z:1"));
-  EXPECT_THAT(asked_for_, ElementsAre(Slot(9), Slot(9)));
+  EXPECT_THAT(asked_for_, ElementsAre(Slot(9)));
+}
+
+TEST_F(RebuildTest, KeepsTheNewestMembers) {
+  Trim();
+  paxos::Configuration members;
+  {
+    const auto log = OpenDataDirectory(server_, files_, nullptr);
+    members = (*log)->identity().founding;
+    members.members[1].client_address = "moved:2";
+    (*log)->KeepMembers({.slot = Slot(5), .configuration = members});
+  }
+  ASSERT_TRUE(Rebuild().ok());
+  EXPECT_EQ(members_, members);
+  const auto log = OpenDataDirectory(server_, files_, nullptr);
+  const auto home = kv::StoreHome::Open(files_, "data/store", {});
+  const auto machine = kv::StateMachine::Open(**home, "n1");
+  EXPECT_EQ(paxos::CurrentConfiguration(**log, **machine).value(), members);
 }
 
 // The process ended before it had cut the log off.
@@ -132,9 +143,9 @@ TEST_F(RebuildTest, WhoDoesNotAnswerHasNoState) {
   paxos::LogIdentity self{.node = paxos::NodeId(1)};
   self.founding.members = {{.id = paxos::NodeId(1), .client_address = "127.0.0.1:3"},
                            {.id = paxos::NodeId(2), .client_address = "127.0.0.1:1"}};
-  EXPECT_THAT(std::string(FindStateOfOthers(self, Slot(9), {}).status().message()),
+  EXPECT_THAT(std::string(FindStateOfOthers(self, self.founding, Slot(9), {}).message()),
               AllOf(HasSubstr("; 127.0.0.1:1: "), Not(HasSubstr("127.0.0.1:3"))));
-  EXPECT_THAT(std::string(FindStateOfOthers(self, Slot(9), {"127.0.0.1:2"}).status().message()),
+  EXPECT_THAT(std::string(FindStateOfOthers(self, self.founding, Slot(9), {"127.0.0.1:2"}).message()),
               HasSubstr("; 127.0.0.1:2: "));
 }
 

@@ -41,5 +41,12 @@ TEST_F(OldestToKeepTest, LimitsTheNumberOfRevisions) {
   EXPECT_EQ(Oldest(100, few), 62u);
 }
 
+TEST_F(OldestToKeepTest, DoesNotCountTheGapOfARestore) {
+  kv_.ApplyOne(kv::JumpCommand(uint64_t{1} << 50));
+  kv_.ApplyOne(kv::PutCommand("a", "v"));
+  EXPECT_EQ(Oldest(100, {.time = std::chrono::hours(10'000), .revisions = 200}), 0u);
+  EXPECT_EQ(Oldest(100, {.time = std::chrono::hours(10'000), .revisions = 40}), 62u);
+}
+
 }  // namespace
 }  // namespace decree::rpc

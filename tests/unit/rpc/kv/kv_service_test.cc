@@ -11,6 +11,7 @@
 
 #include "decree/read_options.h"
 #include "paxos/base/rare_case.h"
+#include "rpc/kv/answers.h"
 #include "rpc/read_token.h"
 #include "tests/unit/rpc/served_node.h"
 
@@ -500,6 +501,61 @@ TEST_F(LeaderlessKvServiceTest, AFollowerReadsAtTheLeadersIndex) {
   EXPECT_TRUE(answer.status.ok()) << answer.status.error_message();
   EXPECT_EQ(answer.response.header().node(), 1u);
   EXPECT_EQ(answer.response.read(), v1::READ_MODE_LINEARIZABLE);
+}
+
+TEST_F(LeaderlessKvServiceTest, IsReadyWhileItHearsAQuorum) {
+  node_.Turn();
+  EXPECT_FALSE(node_.kv().IsReady());
+  node_.Follow(5);
+  node_.Turn();
+  EXPECT_TRUE(node_.kv().IsReady());
+  node_.TurnUntil([this] {
+    node_.Pass(Milliseconds(20));
+    return !node_.kv().IsReady();
+  });
+  node_.Follow(50);
+  node_.Turn();
+  EXPECT_TRUE(node_.kv().IsReady());
+}
+
+TEST_F(LeaderlessKvServiceTest, QuarantinedNodeSendsWritesToAnotherNode) {
+  node_.Follow(5);
+  paxos::StateReport report;
+  report.states = {{.slot = {}, .digest = 77}};
+  for (const uint32_t peer : {2, 3}) node_.node().OnMessage(paxos::From(peer, 1, report));
+  node_.TurnUntil([this] { return !node_.node().replica().may_serve(); });
+  const auto put = Put(MakePut("k", "v"));
+  EXPECT_EQ(put.detail.reason(), v1::ErrorDetail::REASON_ASK_ANOTHER);
+  EXPECT_EQ(put.detail.outcome(), v1::ErrorDetail::OUTCOME_NOT_EXECUTED);
+  EXPECT_THAT(put.status.error_message(), HasSubstr("n1 serves nothing"));
+  EXPECT_FALSE(node_.kv().IsReady());
+}
+
+TEST(VerdictTest, OnlyTheStateMachineSpeaksForAllCopiesOfAWrite) {
+  const auto is_verdict = [](v1::CommandResult::Refusal refusal) {
+    v1::CommandResult result;
+    result.set_refusal(refusal);
+    return IsVerdict(RefusalOf(result));
+  };
+  EXPECT_TRUE(is_verdict(v1::CommandResult::REFUSAL_GUARD));
+  EXPECT_TRUE(is_verdict(v1::CommandResult::REFUSAL_SETTLED));
+  EXPECT_FALSE(is_verdict(v1::CommandResult::REFUSAL_SESSION_FULL));
+  EXPECT_FALSE(is_verdict(v1::CommandResult::REFUSAL_SESSION_UNKNOWN));
+  EXPECT_FALSE(IsVerdict(NotExecuted(StatusCode::FAILED_PRECONDITION, "an alarm stops all writes")));
+}
+
+TEST(RestoredKvServiceTest, JumpsBeforeItServesTheFirstWrite) {
+  ServedNode node(1, {}, {}, /*must_jump=*/true);
+  Caller client(node.loop(), node.address(), [&node] { node.Turn(); });
+  v1::PutRequest put;
+  put.set_key("k");
+  Caller::Call& call = client.Send("/decree.v1.KV/Put", put, Seconds(10));
+  node.TurnUntil([&node] { return node.admission().requests() == 1; });
+  node.AwaitLeadership();
+  const auto answer = client.AnswerTo<v1::PutResponse>(call);
+  ASSERT_TRUE(answer.status.ok()) << answer.status.error_message();
+  EXPECT_GT(answer.response.header().revision(), kv::RevisionJumps::kDistanceMin);
+  EXPECT_TRUE(node.kv().IsReady());
 }
 
 }  // namespace

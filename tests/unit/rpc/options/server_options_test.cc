@@ -252,5 +252,59 @@ TEST_F(ServerOptionsTest, AWrongMemberOrQuorumIsRefused) {
   EXPECT_THAT(init.FoundingConfiguration().status().ToString(), HasSubstr("1, 3, 4, 5 or 7 members, not 2"));
 }
 
+TEST_F(ServerOptionsTest, ReadsNumbersWithLeadingZerosAsDecimal) {
+  const CommandLine line = ParseFile("log-files = \"010\"\n", {"--connections-max", "0100", "--requests-max=09"});
+  EXPECT_EQ(line.server.connections_max, 100u);
+  EXPECT_EQ(line.server.requests_max, 9u);
+  EXPECT_EQ(line.server.log_file.files_max, 10);
+  EXPECT_EQ(
+      Parse({"join", "--data=/d", "--endpoints=a:1", "--peer-address=b:1", "--client-address=b:2", "--replace=n010"})
+          .join.replaces,
+      10u);
+}
+
+TEST_F(ServerOptionsTest, WarnsOfAValueWithoutAUnitAndPrintsItWithOne) {
+  const CommandLine line = ParseFile("history-time = 1\nstore-quota = 0\n", {"--print-config"});
+  EXPECT_THAT(err_.str(),
+              HasSubstr("--history-time 1 has no unit and is read as 1s; it is set in " + file_ + ", line 1"));
+  EXPECT_THAT(err_.str(), Not(HasSubstr("store-quota")));
+  EXPECT_THAT(line.config, HasSubstr("history-time = \"1s\""));
+}
+
+TEST_F(ServerOptionsTest, RejectsAQuotaThatCannotWork) {
+  ExpectFileRefused("store-quota = 8\n", {"8B is too small", "32MiB or more", "line 1"});
+  EXPECT_EQ(ParseFile("store-quota = \"32MiB\"\n").action, Action::kRun);
+}
+
+TEST_F(ServerOptionsTest, WarnsWhenARepeatedOptionReplacesAValue) {
+  Parse({"serve", "--data", "/d", "--data", "/d"});
+  EXPECT_THAT(err_.str(), IsEmpty());
+  EXPECT_EQ(Parse({"serve", "--data", "/d", "--data", "/e"}).server.data, "/e");
+  EXPECT_THAT(err_.str(), HasSubstr("--data is given 2 times; only the last value is used"));
+}
+
+TEST_F(ServerOptionsTest, DeprecatedNamesKeepThePrecedenceOfTheirLayer) {
+  const Variable old_name("DECREED_KEY_INDEX_MIB", "7");
+  const Variable new_name("DECREED_BLOCK_CACHE", "5MiB");
+  const CommandLine line = ParseFile("heartbeat-ms = 70\nkey-index = \"9MiB\"\nblock-cache-mib = 3\nsegment-mib = 20\n",
+                                     {"--segment-size=32MiB", "--batch-bytes-max=2048"});
+  ASSERT_EQ(line.action, Action::kRun) << err_.str();
+  EXPECT_EQ(line.server.core.heartbeat, Milliseconds(70));
+  EXPECT_EQ(line.server.memory.key_index_bytes, 7u << 20);
+  EXPECT_EQ(line.server.store.block_cache_bytes, 5u << 20);
+  EXPECT_EQ(line.server.log.segment_bytes, 32u << 20);
+  EXPECT_EQ(line.server.core.batch_bytes_max, 2048u);
+  EXPECT_THAT(err_.str(), testing::MatchesRegex("[^\n]*--heartbeat-ms is deprecated, write --heartbeat 70ms[^\n]*\n"));
+}
+
+TEST_F(ServerOptionsTest, DeprecatedNamesAreHiddenAndValidated) {
+  Parse({"serve", "--help"});
+  EXPECT_THAT(out_.str(), Not(HasSubstr("heartbeat-ms")));
+  ExpectFileRefused("heartbeat-ms = 1\n", {"1ms is not allowed", "set as heartbeat-ms in"});
+  EXPECT_EQ(
+      Parse({"init", "--data=/d", "--cluster=c", "--node=1", "--member=1=a:1,a:2", "--lease-ms", "300"}).init.lease,
+      Milliseconds(300));
+}
+
 }  // namespace
 }  // namespace decree::rpc

@@ -73,5 +73,25 @@ TEST_F(PeerHelloTest, AStrangersNameIsNotRepeatedWhateverItIs) {
   EXPECT_LT(answer.size(), 300u);
 }
 
+TEST_F(PeerHelloTest, AcceptsARefusalOnlyWithProofFromAMember) {
+  const PeerIdentity own = Identity(1);
+  const auto is_proven = [&](const PeerIdentity& refuser, paxos::Life life, uint32_t called = 2) {
+    return IsProvenRefusal(MakeRefusal(refuser, own.self.node, life, "go"), paxos::NodeId(called), own,
+                           paxos::Voters(3));
+  };
+  EXPECT_TRUE(is_proven(Identity(2), own.self.life));
+  EXPECT_FALSE(is_proven(Identity(2), paxos::Life(own.self.life.value() + 1))) << "it is for another process";
+  EXPECT_FALSE(is_proven(Identity(2, "other"), own.self.life));
+  EXPECT_FALSE(is_proven(Identity(3), own.self.life)) << "another node has the address";
+  EXPECT_FALSE(is_proven(Identity(9), own.self.life, 9)) << "it is no member";
+  PeerIdentity reformatted = Identity(2);
+  reformatted.self.incarnation = paxos::Incarnation(5);
+  EXPECT_FALSE(is_proven(reformatted, own.self.life));
+  for (const char* const details : {"", "garbage"}) {
+    const grpc::Status denied(grpc::StatusCode::PERMISSION_DENIED, "RBAC: access denied", details);
+    EXPECT_FALSE(IsProvenRefusal(denied, paxos::NodeId(2), own, paxos::Voters(3)));
+  }
+}
+
 }  // namespace
 }  // namespace decree::rpc

@@ -100,5 +100,16 @@ TEST(GrantedLeaseTest, AfterARestartItBindsEverybody) {
   EXPECT_EQ(lease.LeftAgainst(NodeId(1), kStart), Milliseconds(400));
 }
 
+TEST(GrantedLeaseTest, KeepsAGrantWhenAnotherLeaderGetsOne) {
+  GrantedLease granted(kStart);
+  granted.Grant(B(1, 1), Milliseconds(400), kStart);
+  const Time now = kStart + Milliseconds(100);
+  granted.Grant(B(2, 2), Milliseconds(400), now);
+  EXPECT_EQ(granted.LeftAgainst(NodeId(2), now), Milliseconds(300));
+  EXPECT_EQ(granted.LeftAgainst(NodeId(1), now), Milliseconds(400));
+  granted.Waive(B(1, 1));
+  EXPECT_EQ(granted.LeftAgainst(NodeId(2), now), Duration::zero());
+}
+
 }  // namespace
 }  // namespace decree::paxos

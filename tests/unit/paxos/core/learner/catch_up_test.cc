@@ -356,5 +356,20 @@ TEST_F(CatchUpTest, WhatTheSourceHasLearntSinceIsAskedForAtOnce) {
   EXPECT_EQ(more->fetch.last_slot, Slot(9)) << "as its answer said";
 }
 
+TEST_F(CatchUpTest, FallsBackToASnapshotWhenFetchesOfOneSlotKeepFailing) {
+  const auto state_source = [this] {
+    return catch_up_.ChooseStateSource({.first_useful = chosen_index_.Next()}, kNoNode, now_);
+  };
+  Know(kN1, 9);
+  EXPECT_EQ(state_source(), kNoNode);
+  for (const Time end = now_ + Seconds(5); now_ < end; Know(kN1, 9)) {
+    now_ += Milliseconds(50);
+    if (const std::optional<Asked> asked = Pump()) Take(kN1, Entries(asked->fetch, 0, 1, 0));
+  }
+  EXPECT_EQ(state_source(), kN1);
+  catch_up_.SetWithholdsSnapshots(kN1, true);
+  EXPECT_EQ(state_source(), kNoNode);
+}
+
 }  // namespace
 }  // namespace decree::paxos

@@ -72,5 +72,22 @@ TEST_F(StateComparisonTest, OnlyVotersCount) {
   EXPECT_EQ(states_.Judge(NodeId(1), members), StateComparison::Verdict::kRight);
 }
 
+TEST_F(StateComparisonTest, NodeThatStoppedBeforeADifferenceIsNoWitness) {
+  states_.OnReport(NodeId(2), {{State(10, 1)}});
+  states_.OnApplied(State(11, 2));
+  states_.OnReport(NodeId(3), {{State(11, 5)}});
+  EXPECT_EQ(states_.Judge(NodeId(1), Voters(3)), StateComparison::Verdict::kDisputed);
+  states_.OnReport(NodeId(2), {{State(12, 3)}});
+  EXPECT_EQ(states_.Judge(NodeId(1), Voters(3)), StateComparison::Verdict::kRight) << "it keeps up";
+}
+
+TEST_F(StateComparisonTest, WitnessOfADifferenceStillCountsAfterItStops) {
+  states_.OnReport(NodeId(2), {{State(10, 1)}});
+  states_.OnReport(NodeId(3), {{State(10, 5)}});
+  states_.OnApplied(State(11, 2));
+  states_.OnReport(NodeId(3), {{State(11, 6)}});
+  EXPECT_EQ(states_.Judge(NodeId(1), Voters(3)), StateComparison::Verdict::kRight);
+}
+
 }  // namespace
 }  // namespace decree::paxos

@@ -1,0 +1,27 @@
+#pragma once
+// The client's channel to one endpoint.
+
+#include <memory>
+
+#include <grpcpp/channel.h>
+
+#include "decree/v1/admin.grpc.pb.h"
+#include "decree/v1/kv.grpc.pb.h"
+#include "rpc/renewing_channel.h"
+
+namespace decree::rpc {
+
+struct EndpointStubs {
+  explicit EndpointStubs(const std::shared_ptr<grpc::Channel>& to_endpoint)
+      : channel(to_endpoint), kv(to_endpoint), admin(to_endpoint) {}
+
+  grpc_connectivity_state State() const { return channel->GetState(/*try_to_connect=*/false); }
+
+  const std::shared_ptr<grpc::Channel> channel;
+  v1::KV::Stub kv;
+  v1::Admin::Stub admin;
+};
+
+using EndpointChannel = RenewingChannel<EndpointStubs>;
+
+}  // namespace decree::rpc
