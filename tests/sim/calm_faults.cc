@@ -122,6 +122,8 @@ SimNode* CalmFaults::NodeToSpoil() {
     if (is_lost_(*node)) continue;
     // Else no majority may know whose state is right, and more alarms follow.
     if (LacksState(*node)) return nullptr;
+    // A node that needs a snapshot cannot be a witness (lag_faults.h).
+    if (node->node().replica().chosen_index() < leader->node().replica().chosen_index()) return nullptr;
     if (CanDoWithout(*node, *leader)) possible.push_back(node.get());
   }
   return possible.empty() ? nullptr : possible[random_.Below(possible.size())];

@@ -20,7 +20,11 @@ bugs=$("$sim" --plant list)
 for bug in $bugs; do
   found=
   # 3 nodes find most; flexible quorums and longer chains of leaders need 5, quorums that differ in more 7.
-  for nodes in 3 5 7; do
+  case $bug in
+    lease-from-ack | refused-value-is-proof) sizes=(5 3 7) ;;
+    *) sizes=(3 5 7) ;;
+  esac
+  for nodes in "${sizes[@]}"; do
     log=$(mktemp)
     if ! timeout "$seconds_max" "$sim" --plant "$bug" --nodes "$nodes" --runs "$seeds_max" \
         --jobs "$(nproc)" >"$log" 2>&1; then
@@ -34,6 +38,11 @@ for bug in $bugs; do
       found=1
       echo "found   $bug: $command"
       echo "        $cause"
+      read -ra words <<<"${command%% --plant *}"
+      if ! "$sim" "${words[@]:1}" >/dev/null 2>&1; then
+        echo "FAILED  $bug: that seed also fails without the planted bug"
+        missed=1
+      fi
       break
     fi
   done
