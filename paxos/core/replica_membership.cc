@@ -100,6 +100,13 @@ Status Replica::CheckReachableQuorum(const Configuration& next, bool accepts_ris
                                                 " leads, and no other member with a vote is there that could. First "
                                                 "start one, or give one a vote"));
   }
+  for (const Member& member : next.members) {
+    // The operator may have stopped it to downgrade it.
+    if (next.level.number > configuration_.level.number && !leadership_->IsReady(member.id, kNoSlot, now)) {
+      return absl::FailedPreconditionError(
+          StrCat("n", member.id.value(), " is not there, and may come back with an older version. Start or remove it"));
+    }
+  }
   const uint32_t needed = std::max(next.q1, next.q2);
   const std::string quorum = StrCat("it would need ", needed, " of ", next.VoterCount(), " voters");
   uint32_t ready = 0;

@@ -45,8 +45,7 @@ StateReport StateComparison::Report() const {
 }
 
 void StateComparison::OnReport(NodeId from, const StateReport& report) {
-  // The state that was compared is gone, as after `decreed rebuild`.
-  if (report.states.empty()) compared_.erase(from);
+  if (report.states.empty()) return Forget(from);
   if (const auto known = compared_.find(from); known != compared_.end()) {
     known->second.reported = std::max(known->second.reported, report.states.back().slot);
   }
@@ -61,6 +60,14 @@ void StateComparison::OnReport(NodeId from, const StateReport& report) {
     last.is_alike = own->digest == theirs->digest;
     return;
   }
+}
+
+void StateComparison::Forget(NodeId node) {
+  const auto forgotten = compared_.extract(node);
+  if (forgotten.empty() || forgotten.mapped().is_alike) return;
+  // An agreement that could not settle the difference must not confirm this node's state once the difference is gone.
+  std::erase_if(compared_,
+                [&](const auto& item) { return item.second.is_alike && !item.second.IsWitnessOf(forgotten.mapped()); });
 }
 
 const StateDigest* StateComparison::Find(Slot slot) const {
@@ -80,9 +87,7 @@ std::vector<NodeId> StateComparison::WhoseStateIs(bool alike) const {
 bool StateComparison::IsWitness(const Compared& agreement, const Configuration& members) const {
   return std::all_of(compared_.begin(), compared_.end(), [&](const auto& item) {
     const auto& [node, other] = item;
-    if (other.is_alike || !members.IsVoter(node)) return true;
-    // In a busy cluster the next comparison can be many seconds away, so a node that keeps up still counts.
-    return agreement.slot >= other.unlike_since || agreement.reported >= other.slot;
+    return other.is_alike || !members.IsVoter(node) || agreement.IsWitnessOf(other);
   });
 }
 

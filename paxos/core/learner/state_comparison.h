@@ -55,8 +55,15 @@ class StateComparison {
     bool is_alike = true;
     Slot unlike_since = {};  // the first slot of the current run of differences
     Slot reported = {};      // the newest state that the node has reported, compared or not
+
+    // In a busy cluster the next comparison can be many seconds away, so a node that keeps up still counts.
+    bool IsWitnessOf(const Compared& difference) const {
+      return slot >= difference.unlike_since || reported >= difference.slot;
+    }
   };
 
+  // The node no longer has the state that was compared, as after `decreed rebuild`.
+  void Forget(NodeId node);
   const StateDigest* Find(Slot slot) const;
   std::vector<NodeId> WhoseStateIs(bool alike) const;
   // Whether an agreement says anything about the differences that other voters show. That of a node which stopped

@@ -99,6 +99,14 @@ TEST_F(UpgradeTest, NobodyKnowsWhatAMissingMemberSpeaks) {
   EXPECT_THAT(Finish().ToString(), HasSubstr("n3 is not there"));
 }
 
+TEST_F(UpgradeTest, DoesNotFinishASecondAfterAMemberStopped) {
+  Begin(Duration::zero());
+  for (const uint32_t node : {1, 2, 3}) Install(node, kNew);
+  cluster_->Crash(cluster_->ElectAny() % 3 + 1);
+  cluster_->Pass(Seconds(1));
+  EXPECT_THAT(Finish().ToString(), HasSubstr("may come back with an older version"));
+}
+
 TEST_F(UpgradeTest, TheWayBackStaysOpenForAMemberThatDiedOfTheNewVersion) {
   Begin(Seconds(60));
   for (const uint32_t node : {1, 2, 3}) Install(node, kNew);

@@ -81,6 +81,15 @@ TEST_F(StateComparisonTest, NodeThatStoppedBeforeADifferenceIsNoWitness) {
   EXPECT_EQ(states_.Judge(NodeId(1), Voters(3)), StateComparison::Verdict::kRight) << "it keeps up";
 }
 
+TEST_F(StateComparisonTest, StaleAgreementConfirmsNothingAfterTheOtherStateIsGone) {
+  states_.OnReport(NodeId(2), {{State(10, 1)}});
+  states_.OnApplied(State(11, 2));
+  states_.OnReport(NodeId(3), {{State(11, 5)}});
+  states_.OnReport(NodeId(3), {});
+  EXPECT_TRUE(states_.Unlike().empty());
+  EXPECT_FALSE(states_.IsConfirmed(NodeId(1), Voters(3)));
+}
+
 TEST_F(StateComparisonTest, WitnessOfADifferenceStillCountsAfterItStops) {
   states_.OnReport(NodeId(2), {{State(10, 1)}});
   states_.OnReport(NodeId(3), {{State(10, 5)}});
