@@ -255,6 +255,9 @@ void Server::Check() {
   if (const std::string refusal = peers_out_.Refusal(); !refusal.empty()) node_->OnRefused(refusal);
   if (!node_->replica().WhyItMustEnd().empty()) is_stopping_ = true;
   status_->NoteProblems();
+  for (const std::string& problem : MoveProblems()) {
+    LOG_EVERY_T(WARNING, 600) << problem;
+  }
   FollowPeers();
   check_timer_.Set(loop_.Now() + kCheckEvery);
 }

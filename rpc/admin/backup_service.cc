@@ -46,6 +46,9 @@ void BackupService::OnRead(const ReadCall& call) {
     if (!MakePlace()) {
       return call->Fail(Overloaded("this node is read for other backups; wait until one has ended"));
     }
+    if (node_.replica().IsHeldBackByDisk()) {
+      return call->Fail(AskAnother("this node is behind and cannot catch up, because its disk is full"));
+    }
     // With all that anybody was told before.
     return node_.Read([this, call](const paxos::ReadEnd& end) {
       end.granted ? Begin(call) : call->Fail(AskAnother(HearsNoQuorum(node_.replica())));

@@ -24,12 +24,17 @@ constexpr Duration kPatience = Seconds(300);
 constexpr Duration kPause = Seconds(1);
 
 // Those that could be read, as indexes of the client's endpoints: the leader has enough to do, and comes last.
-std::vector<size_t> NodesToRead(Client& client) {
+std::vector<size_t> NodesToRead(Client& client, std::string& why_not) {
+  why_not.clear();
   std::vector<size_t> nodes;
   std::vector<size_t> leaders;
   for (size_t endpoint = 0; endpoint < client.options().endpoints.size(); ++endpoint) {
     const StatusOr<v1::NodeStatusResponse> status = client.NodeStatus(endpoint);
-    if (!status.ok() || !status->is_serving()) continue;
+    if (!status.ok() || !status->is_serving()) {
+      why_not += StrCat("; ", status.ok() ? StrCat("n", status->node(), " has no leader or no usable store")
+                                          : std::string(status.status().message()));
+      continue;
+    }
     (status->role() == "leader" ? leaders : nodes).push_back(endpoint);
   }
   nodes.insert(nodes.end(), leaders.begin(), leaders.end());
@@ -60,14 +65,18 @@ Status ReadAll(Client& client, size_t node, BackupFileWriter& writer, v1::Backup
 }
 
 StatusOr<v1::BackupHead> ReadAnyNode(Client& client, BackupFileWriter& writer) {
-  Status error = absl::UnavailableError(
-      "no node answers that could be read. If most are lost for good, `decreed backup` reads the data directory of one "
-      "that is left");
+  Status error;
   const auto limit = std::chrono::steady_clock::now() + kPatience;
   for (int round = 0; round < kRounds && std::chrono::steady_clock::now() < limit;) {
     bool is_one_busy = false;
     std::vector<size_t> nodes;
-    RetryUntilTimeout(client, [&] { return !(nodes = NodesToRead(client)).empty(); });
+    std::string why_not;
+    RetryUntilTimeout(client, [&] { return !(nodes = NodesToRead(client, why_not)).empty(); });
+    if (nodes.empty() && error.ok()) {
+      return absl::UnavailableError(StrCat("no node answers that could be read", why_not,
+                                           ". See `decree health`. If most nodes are lost for good, `decreed backup` "
+                                           "reads the data directory of one that is left"));
+    }
     if (nodes.empty()) break;
     for (const size_t node : nodes) {
       v1::BackupHead head;

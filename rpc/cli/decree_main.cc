@@ -93,6 +93,7 @@ int Main(int argc, char** argv) {
   std::ostringstream complaints;
   const std::optional<int> exit_code = all.Parse(words, std::cout, complaints);
   if (exit_code == kWrongUsage) return TellWrongUsage(arguments.output.json || AsksForJson(words), complaints.str());
+  if (!exit_code.has_value()) all.WarnOfMissingUnits(complaints);
   std::istringstream warnings(complaints.str());
   for (std::string line; std::getline(warnings, line);) {
     Warn(arguments.output, std::string(absl::StripPrefix(line, "decree: warning: ")));

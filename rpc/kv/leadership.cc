@@ -46,7 +46,9 @@ std::string Leadership::WhyNoLeader() const {
     return HearsNoQuorum(replica());
   }
   const NodeId leader = replica().leader();
-  if (leader != paxos::kNoNode && IsJumpPending()) return "the restored cluster has not advanced its revision yet";
+  if (leader != paxos::kNoNode && IsJumpPending()) {
+    return "the restored cluster has not advanced its revision yet; if this lasts, see `decree health` for a full disk";
+  }
   if (leader == self()) return StrCat("no leader: ", Name(), " is handing leadership over; ask another node");
   if (leader == paxos::kNoNode) {
     return StrCat("no leader: ", Name(), " hears a quorum of the cluster, but no leader; ask another node");
@@ -125,10 +127,11 @@ Failure Leadership::DiskFull(paxos::Room needed) const {
   if (!full.has_value()) return Overloaded(StrCat("a disk was full a moment ago", kNotCarriedOut));
   const bool takes_deletes =
       needed == paxos::Room::kForAll && !replica().FindFullDisk(paxos::Room::kToFree).has_value();
-  Failure failure = NotExecuted(StatusCode::RESOURCE_EXHAUSTED,
-                                StrCat("the disk or the --store-quota of n", full->node.value(), " lacks ",
-                                       full->disk.missing_bytes >> 20, " MiB of room at ", full->disk.directory,
-                                       takes_deletes ? "; deletes and reads go on" : "; reads go on", kNotCarriedOut));
+  Failure failure = NotExecuted(
+      StatusCode::RESOURCE_EXHAUSTED,
+      StrCat("the disk or the --store-quota of n", full->node.value(), " lacks ", full->disk.missing_bytes >> 20,
+             " MiB of room at ", full->disk.directory, " (`decree health` has the remedy)",
+             takes_deletes ? "; deletes and reads go on" : "; reads go on", kNotCarriedOut));
   failure.detail.set_reason(v1::ErrorDetail::REASON_DISK_FULL);
   return failure;
 }

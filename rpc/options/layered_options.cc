@@ -181,7 +181,8 @@ void LayeredOptions::ApplyDeprecated() {
     if (LayerOf(name) <= LayerOf(new_name)) continue;
     old_names_[new_name] = name;
     old.successor->clear();
-    old.successor->add_result(old.option->results().back() + old.unit);
+    const std::string& value = old.option->results().back();
+    old.successor->add_result(HasUnit(value) ? value : value + old.unit);
     old.successor->run_callback();
   }
 }
@@ -190,10 +191,16 @@ void LayeredOptions::WarnOfDeprecated(std::ostream& err) const {
   std::string advice;
   for (const auto& [name, old] : deprecated_) {
     if (old.option->count() == 0) continue;
-    advice += StrCat(advice.empty() ? "--" : "; --", name,
-                     old.successor == nullptr ? " is not needed any more, and is ignored"
-                                              : StrCat(" is deprecated, write ", old.successor->get_name(), " ",
-                                                       old.option->results().back(), old.unit));
+    advice += StrCat(advice.empty() ? "--" : "; --", name);
+    if (LayerOf(name) == Layer::kEnvironment) advice += StrCat(" (", EnvironmentName(name), ")");
+    if (LayerOf(name) == Layer::kFile) advice += StrCat(" (", file_, ", line ", lines_.at(name), ")");
+    if (old.successor == nullptr) {
+      advice += " is not needed any more, and is ignored";
+    } else if (!old_names_.contains(old.successor->get_lnames().front())) {
+      advice += StrCat(" is deprecated, and is ignored because ", old.successor->get_name(), " is set");
+    } else {
+      advice += StrCat(" is deprecated, write ", old.successor->get_name(), " ", old.successor->results().back());
+    }
   }
   if (!advice.empty()) err << app_.get_name() << ": warning: " << advice << '\n';
 }

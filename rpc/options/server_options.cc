@@ -463,6 +463,7 @@ CommandLine ParseCommandLine(const std::vector<std::string>& arguments, std::ost
     line.exit_code = all.Refuse(why, err);
     return line;
   };
+  if (!app.got_subcommand("serve")) line.server.store_bytes_max = 0;  // Only a running node has a quota.
   if (const Status status = line.server.Validate(); !status.ok()) return refuse(std::string(status.message()));
   all.WarnOfMissingUnits(err);
   if (print_config) {

@@ -138,7 +138,8 @@ StatusOr<std::vector<TomlSetting>> ReadTomlFile(const std::string& path) {
   if (!parsed) {
     return Wrong(path, parsed.error().source().begin.line,
                  StrCat(std::string(parsed.error().description()),
-                        ". Texts stand in quotes, and so do durations and sizes with a unit, such as \"100ms\""));
+                        ". Set each option once, and put texts, and durations and sizes with a unit, in quotes, such "
+                        "as \"100ms\""));
   }
   std::vector<TomlSetting> settings;
   for (const auto& [key, node] : parsed.table()) {

@@ -3,6 +3,7 @@
 #include <list>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include <grpc/support/time.h>
 #include <grpcpp/client_context.h>
@@ -16,6 +17,13 @@
 namespace decree::rpc {
 namespace {
 
+// After the first reply the others get this long, so that a member that hangs does not delay the start.
+constexpr Duration kOtherRepliesWithin = Milliseconds(100);
+
+gpr_timespec DeadlineIn(Duration wait) {
+  return gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC), gpr_time_from_nanos(wait.count(), GPR_TIMESPAN));
+}
+
 // One call that sends a greeting and reads the reply. The tag of each of its operations is the object itself.
 class Greeting {
  public:
@@ -24,8 +32,7 @@ class Greeting {
     *frame_.mutable_hello() = MakeHello(own, peer.id, v1::STREAM_KIND_FORWARD);
     // Otherwise the peer would connect to an address that may be outdated.
     frame_.mutable_hello()->clear_address();
-    context_.set_deadline(
-        gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC), gpr_time_from_nanos(timeout.count(), GPR_TIMESPAN)));
+    context_.set_deadline(DeadlineIn(timeout));
     grpc::TemplatedGenericStub<v1::PeerFrame, v1::PeerReply> stub(MakeNodeChannel(peer.peer_address, timeout));
     stream_ = stub.PrepareCall(&context_, kExchangeMethod, &queue);
     stream_->StartCall(this);
@@ -48,6 +55,8 @@ class Greeting {
     return true;
   }
 
+  void Cancel() { context_.TryCancel(); }
+
   paxos::NodeId peer() const { return peer_; }
   // Empty if the call failed.
   const v1::PeerHello& reply() const { return reply_.hello(); }
@@ -63,6 +72,24 @@ class Greeting {
   grpc::ClientContext context_;
   std::unique_ptr<grpc::ClientAsyncReaderWriter<v1::PeerFrame, v1::PeerReply>> stream_;
 };
+
+void AwaitReplies(std::list<Greeting>& greetings, grpc::CompletionQueue& queue) {
+  gpr_timespec cancel_at = gpr_inf_future(GPR_CLOCK_MONOTONIC);
+  bool has_reply = false;
+  for (size_t pending = greetings.size(); pending > 0;) {
+    void* tag = nullptr;
+    bool ok = false;
+    if (queue.AsyncNext(&tag, &ok, cancel_at) != grpc::CompletionQueue::GOT_EVENT) {
+      for (Greeting& greeting : greetings) greeting.Cancel();
+      cancel_at = gpr_inf_future(GPR_CLOCK_MONOTONIC);
+      continue;
+    }
+    Greeting& greeting = *static_cast<Greeting*>(tag);
+    if (greeting.OnCompleted(ok)) continue;
+    --pending;
+    if (greeting.reply().from() != 0 && !std::exchange(has_reply, true)) cancel_at = DeadlineIn(kOtherRepliesWithin);
+  }
+}
 
 }  // namespace
 
@@ -82,11 +109,7 @@ paxos::Member ProbeOwnAddresses(const PeerIdentity& own, paxos::Member self, con
   for (const paxos::Member& member : members.members) {
     if (member.id != self.id) greetings.emplace_back(own, member, timeout, queue);
   }
-  void* tag = nullptr;
-  bool ok = false;
-  for (size_t pending = greetings.size(); pending > 0 && queue.Next(&tag, &ok);) {
-    if (!static_cast<Greeting*>(tag)->OnCompleted(ok)) --pending;
-  }
+  AwaitReplies(greetings, queue);
   for (const Greeting& greeting : greetings) {
     const v1::PeerHello& reply = greeting.reply();
     if (reply.from() != greeting.peer().value() || !CheckHello(reply, own, members).ok()) continue;
@@ -98,6 +121,8 @@ paxos::Member ProbeOwnAddresses(const PeerIdentity& own, paxos::Member self, con
   }
   greetings.clear();
   queue.Shutdown();
+  void* tag = nullptr;
+  bool ok = false;
   while (queue.Next(&tag, &ok)) {
   }
   return self;

@@ -84,6 +84,7 @@ CLI::Option_group* AddExpectation(CLI::App& command, Request& request, const cha
 template <typename Request>
 CLI::Option* AddBounds(CLI::App& command, Request& request) {
   const auto set = [&request](const CLI::results_t& bounds) {
+    if (bounds.size() > 2) throw CLI::ValidationError("--range", "it is given more than once; give one range");
     if (!bounds.at(1).empty() && bounds.at(1) < bounds.at(0)) {
       throw CLI::ValidationError("--range", "END comes before FIRST; the lower one is first, also with --reverse");
     }
@@ -95,6 +96,7 @@ CLI::Option* AddBounds(CLI::App& command, Request& request) {
       .add_option("--range", set, "Select the keys from FIRST up to but excluding END; \"\" leaves a side open")
       ->type_name("FIRST END")
       ->type_size(2)
+      ->take_all()
       ->transform(Unescaped());
 }
 
@@ -330,7 +332,7 @@ void AddGet(CLI::App& app, Arguments& arguments) {
 v1::RangeRequest& MakeRange(CLI::App& command, Arguments& arguments) {
   using Request = v1::RangeRequest;
   const auto range = std::make_shared<Request>();
-  AddPrefix(command, "--prefix,PREFIX", *range->mutable_prefix(), "Select the keys with this prefix");
+  OnlyOnce(AddPrefix(command, "--prefix,PREFIX", *range->mutable_prefix(), "Select the keys with this prefix"));
   AddBounds(command, *range);
   const auto add = [&](const char* name, auto set, const char* what) {
     AddField(command, name, *range, set, what)->check(AtLeast(1));

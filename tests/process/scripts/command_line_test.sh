@@ -392,6 +392,10 @@ expect 0 decree alarm list --json && [ "$(cat "$work/out")" = "[]" ]
 expect 0 decree alarm clear && says "no alarms"
 expect 2 decree alarm
 
+expect 2 decree list --prefix a --prefix b && says "more than once"
+expect 2 decree count --range a b --range c d && says "more than once"
+expect 0 decree count a --timeout 500 && says "has no unit and is read as 8m20s"
+
 # ---- Upgrades ----
 expect 0 decree upgrade finish --dry-run && says "Nothing was changed" && says "speaks feature level 6"
 expect 0 decree upgrade finish && says "Every member speaks feature level 6"

@@ -169,7 +169,7 @@ TEST_F(ServerOptionsTest, AnUnknownVariableIsWarnedOf) {
 TEST_F(ServerOptionsTest, WhatEarlierVersionsHadIsIgnoredWithAWarning) {
   const auto expect_ignored = [this](const CommandLine& line) {
     EXPECT_EQ(line.action, Action::kRun);
-    EXPECT_EQ(err_.str(), "decreed: warning: --slots-in-flight-max is not needed any more, and is ignored\n");
+    EXPECT_THAT(err_.str(), testing::MatchesRegex("decreed: warning: --slots-in-flight-max[^\n]* is ignored\n"));
   };
   expect_ignored(ParseFile("slots-in-flight-max = 1\n"));
   expect_ignored(Parse({"serve", "--data", "/d", "--slots-in-flight-max", "1"}));
@@ -294,7 +294,8 @@ TEST_F(ServerOptionsTest, DeprecatedNamesKeepThePrecedenceOfTheirLayer) {
   EXPECT_EQ(line.server.store.block_cache_bytes, 5u << 20);
   EXPECT_EQ(line.server.log.segment_bytes, 32u << 20);
   EXPECT_EQ(line.server.core.batch_bytes_max, 2048u);
-  EXPECT_THAT(err_.str(), testing::MatchesRegex("[^\n]*--heartbeat-ms is deprecated, write --heartbeat 70ms[^\n]*\n"));
+  EXPECT_THAT(err_.str(), testing::MatchesRegex("[^\n]* is deprecated, write --heartbeat 70ms[^\n]*\n"));
+  EXPECT_THAT(err_.str(), HasSubstr(", line 3) is deprecated, and is ignored because --block-cache is set"));
 }
 
 TEST_F(ServerOptionsTest, DeprecatedNamesAreHiddenAndValidated) {
