@@ -13,10 +13,10 @@
 
 #include "paxos/base/end_process.h"
 #include "rpc/channel_arguments.h"
+#include "rpc/deadline.h"
 #include "rpc/directory/data_directory.h"
 #include "rpc/directory/file_system_kind.h"
 #include "rpc/directory/legacy_upgrade.h"
-#include "rpc/loop/held_writes.h"
 #include "rpc/peer/address_probe.h"
 
 namespace decree::rpc {
@@ -141,7 +141,6 @@ Server::Server(const ServerOptions& options, const FileShares& files, std::uniqu
                   .rates = {.per_second = 128, .burst = 1024},
                   .calls = kPeerCalls,
                   .calls_told = kPeerCallsTold,
-                  .reads = PacedReads::Pace::kByThePiece,
                   .message_bytes_max = kMessageBytesMax}),
       peers_in_(loop_, own_, peer_answers_),
       peers_out_(loop_, own_, LinkOptions(options)),
@@ -192,7 +191,6 @@ Status Server::StartNode(const OnProgress& on_progress) {
   core.pending_bytes_max += forwarded_.bytes_max();
   ASSIGN_OR_RETURN(node_, paxos::Node::Start(core, *recovered_->log, *recovered_->machine, peers_out_, clock_,
                                              own_.self.life, RandomNumber(), on_progress));
-  node_->BeforeLogWrite(PushHeldWrites);
   node_->WhenLogWriteWaits([this] { HandOutLogWork(); });
   return OkStatus();
 }
@@ -232,6 +230,7 @@ void Server::OpenServices() {
   FollowPeers();
   client_port_.Open();
   peer_port_.Open();
+  memory_.Start(clock_);
   MeasureDisk();
   Check();
 }
@@ -294,11 +293,8 @@ void Server::Step(Time until) {
   if (has_idle_work) until = std::min(until, loop_.Now() + kIdleAfter);
   const uint64_t slow_before = node_->slow_work().count();
   const size_t events = loop_.Poll(until);
-  memory_.Look(loop_.RoughlyNow());
-  client_port_.NoteWaitingRequests();
   loop_.timers().RunDue(loop_.Now());
   kv_->BeforeTurn();
-  PushHeldWrites();
   peers_in_.Flush();
   TendLog();
   node_->Turn();
@@ -348,15 +344,26 @@ void Server::NoteProblems() {
 }
 
 MemoryGuard::Actions Server::MemoryActions() {
-  using Which = Connections::Which;
-  return {
-      .reset_idle =
-          [this] {
-            client_port_.Reset(Which::kIdle);
-            peer_port_.Reset(Which::kIdle);
-          },
-      .reset_all = [this] { client_port_.Reset(Which::kAll); },
-      .note = [this](const std::string& problem) { LOG_IF(WARNING, problems_.Note(problem, loop_.Now())) << problem; }};
+  return {.reset_busiest =
+              [this] {
+                client_port_.ResetBusiest();
+                peer_port_.ResetBusiest();
+              },
+          .reset_all =
+              [this] {
+                client_port_.ResetAll();
+                peer_port_.ResetAll();
+              },
+          .note =
+              [this](const std::string& problem) {
+                const std::lock_guard lock(memory_mutex_);
+                LOG_IF(WARNING, memory_problems_.Note(problem, clock_.Now())) << problem;
+              }};
+}
+
+std::vector<std::string> Server::MemoryProblems() const {
+  const std::lock_guard lock(memory_mutex_);
+  return memory_problems_.Recent(clock_.Now());
 }
 
 void Server::FillClients(v1::NodeStatusResponse& status) {
@@ -382,7 +389,7 @@ std::vector<std::string> Server::Problems() const {
   std::vector<std::string> problems = problems_.Recent(loop_.Now());
   for (const auto& others :
        {peers_out_.Problems(), peers_in_.Problems(), client_port_.Problems(), peer_port_.Problems(), scrub_.Problems(),
-        disk_.Problems(), promotion_->Problems(), kv_->Problems(), MoveProblems()}) {
+        disk_.Problems(), promotion_->Problems(), kv_->Problems(), MoveProblems(), MemoryProblems()}) {
     problems.insert(problems.end(), others.begin(), others.end());
   }
   if (node_->IsLogHanging()) {
@@ -418,15 +425,16 @@ void Server::Drain() {
   }
   const Time began = loop_.Now();
   const Time end = began + kDrainMax;
-  const Time away_at = led ? began + kTellFor : began;
-  // Calls that are on their way are served too, until their clients have left.
-  while (client_port_.CountUsage().connections > 0 && loop_.Now() < began + kLeaveMax) {
-    if (loop_.Now() >= away_at) {
-      kv_->ClosePipelines();
-      client_port_.SendAway();
-    }
-    Step(loop_.Now() + kLookEvery);
-  }
+  const auto serve_clients_until = [this](Time until) {
+    while (client_port_.CountUsage().connections > 0 && loop_.Now() < until) Step(loop_.Now() + kLookEvery);
+  };
+  if (led) serve_clients_until(began + kTellFor);
+  client_port_.StopAccepting();
+  // Pipelines end first, because gRPC's shutdown cancels a new stream without saying that nothing was executed.
+  kv_->ClosePipelines();
+  serve_clients_until(loop_.Now() + kTellFor);
+  client_shutdown_ = std::jthread([this] { client_port_.Shutdown(DeadlineIn(kDrainMax)); });
+  serve_clients_until(began + kLeaveMax);
   kv_->Close();
   const auto is_serving = [&] {
     return admission_.requests() + admission_.waiting() + forwarded_.requests() > 0 || kv_->has_unserved();
@@ -450,14 +458,13 @@ void Server::Close() {
   peer_answers_.Close();
   std::atomic<bool> is_shut_down{false};
   std::thread shutdown([&] {
-    // By the clock that nobody sets.
-    const gpr_timespec until =
-        gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC), gpr_time_from_nanos(kShutdownMax.count(), GPR_TIMESPAN));
-    client_port_.Shutdown(until);
+    const gpr_timespec until = DeadlineIn(kShutdownMax);
     peer_port_.Shutdown(until);
+    if (client_shutdown_.joinable()) client_shutdown_.join();
+    client_port_.Shutdown(until);
     is_shut_down = true;
   });
-  const Time end = loop_.Now() + kCloseMax;
+  const Time end = loop_.Now() + kDrainMax + kCloseMax;
   while (loop_.Now() < end && (!is_shut_down || loop_.pending() > 0)) {
     loop_.Poll(loop_.Now() + Milliseconds(5));
     loop_.timers().RunDue(loop_.Now());

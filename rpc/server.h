@@ -6,7 +6,9 @@
 // Nothing polls.
 
 #include <memory>
+#include <mutex>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "kv/state_machine.h"
@@ -79,6 +81,7 @@ class Server {
   void FollowPeers();
   void NoteProblems();
   MemoryGuard::Actions MemoryActions();
+  std::vector<std::string> MemoryProblems() const;
   // What the operator has yet to do where the members say that this node is reached elsewhere.
   std::vector<std::string> MoveProblems() const;
   // Problems between this node and its callers.
@@ -126,8 +129,11 @@ class Server {
   Ballast ballast_;
   Timer check_timer_;
   Timer disk_timer_;
-  RecentProblems problems_;  // impossible claims by peers, and the process's memory
+  RecentProblems problems_;  // impossible claims by peers
+  mutable std::mutex memory_mutex_;
+  RecentProblems memory_problems_;  // guarded by `memory_mutex_`
   MemoryGuard memory_;
+  std::jthread client_shutdown_;  // waits in gRPC's shutdown while the loop serves the last calls
   bool is_stopping_ = false;
   bool is_told_to_stop_ = false;
   bool is_closed_ = false;

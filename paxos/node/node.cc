@@ -206,7 +206,6 @@ void Node::WriteLog() {
   CHECK(std::is_sorted(unwritten_.begin(), unwritten_.end(), [](const RecordBatch& left, const RecordBatch& right) {
     return left.ticket < right.ticket;
   })) << "what is written later would count as durable with what comes before it";
-  before_log_write_();
   struct Write {
     std::vector<RecordBatch> batches;
     std::optional<Group> group;

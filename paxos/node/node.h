@@ -73,8 +73,6 @@ class Node {
                                                Transport& transport, const Clock& clock, Life life, uint64_t seed,
                                                const OnProgress& on_progress = {});
 
-  // `action` is called each time before the log is written, which takes a while: what was answered can leave by then.
-  void BeforeLogWrite(std::function<void()> action) { before_log_write_ = std::move(action); }
   // `action` is called as soon as `TakeLogWork` has a write, so that a slow disk works while earlier slots are applied.
   void WhenLogWriteWaits(std::function<void()> action) { on_log_write_waiting_ = std::move(action); }
   // `source` is asked whenever this node could propose; null: nobody is.
@@ -198,7 +196,6 @@ class Node {
   Transport& transport_;
   const Clock& clock_;
   Replica replica_;
-  std::function<void()> before_log_write_ = [] {};
   std::function<void()> on_log_write_waiting_ = [] {};
   CommandSource* source_ = nullptr;
 

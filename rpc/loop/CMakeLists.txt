@@ -5,13 +5,7 @@ add_library(decree_rpc_loop STATIC
   caller_address.cc
   callers.cc
   event_loop.cc
-  frame_watch.cc
-  goaway.cc
   grpc_process.cc
-  header_fields.cc
-  held_writes.cc
-  message_watch.cc
-  paced_reads.cc
   request_bytes.cc
   server_call.cc
   shared_queue.cc

@@ -19,11 +19,7 @@ constexpr Duration kLookEvery = Seconds(1);
 
 void Budget::Piece::Resize(size_t bytes) {
   if (holder_ == nullptr) return;
-  if (std::exchange(is_excused_, false)) {
-    holder_->budget_.excused_ -= bytes_;
-  } else {
-    holder_->ages_.Remove(bytes_, since_);
-  }
+  if (!std::exchange(is_excused_, false)) holder_->ages_.Remove(bytes_, since_);
   holder_->ages_.Grow(bytes, since_);
   if (bytes > bytes_) holder_->Hold(bytes - bytes_);
   if (bytes < bytes_) holder_->Leave(bytes_ - bytes);
@@ -32,7 +28,6 @@ void Budget::Piece::Resize(size_t bytes) {
 
 void Budget::Piece::Excuse() {
   if (holder_ == nullptr || std::exchange(is_excused_, true)) return;
-  holder_->budget_.excused_ += bytes_;
   holder_->ages_.Remove(bytes_, since_);
 }
 

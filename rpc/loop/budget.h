@@ -189,8 +189,6 @@ class Budget {
   // Closes all holders.
   void Close();
   size_t held() const { return room_.held(); }
-  // The sum of all excused pieces.
-  size_t excused() const { return excused_; }
 
  private:
   // Whether messages of this size must wait for the loop's next turn. In each turn one large one may be built, however
@@ -214,8 +212,7 @@ class Budget {
   SharedPool room_;
   size_t held_by_waiting_ = SIZE_MAX;  // the least that a client held, of those who waited for room at the last look
   uint64_t turn_ = 0;                  // the loop's turn in which `built_` was counted
-  size_t excused_ = 0;
-  size_t built_ = 0;  // bytes of large answers built in that turn
+  size_t built_ = 0;                   // bytes of large answers built in that turn
   bool is_closed_ = false;
   Clients clients_;
   std::list<Holder*> holders_;

@@ -67,9 +67,7 @@ void Callers::Connection::OnBusy(CallState& call) {
   if (std::exchange(call.is_busy, true)) return;
   idle_.Remove(1, call.idle_since);
   unserved_ = 0;
-  ++busy_;
-  use_->is_busy = true;
-  if (!std::exchange(is_known_, true)) callers_.actions_.on_known(address_);
+  if (++busy_ == 1) use_->is_busy.store(true, std::memory_order_relaxed);
 }
 
 void Callers::Connection::OnIdle(CallState& call, Time now) {
@@ -80,7 +78,8 @@ void Callers::Connection::OnIdle(CallState& call, Time now) {
 
 void Callers::Connection::LeaveBusy(Time now) {
   if (--busy_ > 0) return;
-  *use_ = {.is_busy = false, .busy_until = now};
+  use_->busy_until.store(now, std::memory_order_relaxed);
+  use_->is_busy.store(false, std::memory_order_relaxed);
 }
 
 // ---- All of them ----

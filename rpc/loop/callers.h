@@ -12,6 +12,7 @@
 // For the loop's thread.
 
 #include <algorithm>
+#include <atomic>
 #include <cstddef>
 #include <functional>
 #include <map>
@@ -31,10 +32,11 @@
 
 namespace decree::rpc {
 
-// Whether a connection is in use, for `Connections`, which decides which ones may stay.
+// Whether a connection is in use, for `Connections`, which decides which ones may stay. The memory guard's thread reads
+// it too.
 struct ConnectionUse {
-  bool is_busy = false;  // a request of it is being served
-  Time busy_until;       // when the last request was answered
+  std::atomic<bool> is_busy = false;  // a request of it is being served
+  std::atomic<Time> busy_until{};     // when the last request was answered
 };
 
 class Callers {
@@ -117,7 +119,6 @@ class Callers {
     Ages<2> idle_{Milliseconds(500)};  // the other calls; old after half a second or more
     size_t unserved_ = 0;              // calls that have ended since a request was last served
     const std::shared_ptr<ConnectionUse> use_;
-    bool is_known_ = false;  // a request of it was served at some time
     bool is_cut_off_ = false;
     std::optional<size_t> expected_bytes_;
     Admission::ClientPtr admitted_;
@@ -137,8 +138,6 @@ class Callers {
     std::function<void(const std::string& address)> disconnect;
     // Where to note whether the connection is in use.
     std::function<std::shared_ptr<ConnectionUse>(const std::string& address)> use_of;
-    // Called when the first request of a connection is being served.
-    std::function<void(const std::string& address)> on_known = [](const std::string&) {};
     // Called when a connection was cut off because this client has sent more calls than an honest one does.
     std::function<void(const std::string& client)> on_flood = [](const std::string&) {};
     // Resets all connections with unread data.

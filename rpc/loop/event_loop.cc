@@ -6,26 +6,18 @@
 #include <glog/logging.h>
 #include <grpcpp/server_builder.h>
 
-#include "rpc/loop/held_writes.h"
-#include "rpc/loop/paced_reads.h"
-
 namespace decree::rpc {
 namespace {
 
 // How often the queue must be found empty in a row. An operation that ends at once, like a write that the kernel
 // accepts, makes gRPC skip its next look at the sockets; with one of these in every turn it would never look at them.
 constexpr int kLooks = 2;
-// How often to look at all sockets, how many looks that takes at most, and how many must find nothing before it ends.
+// How often to read further sockets, and how many. gRPC holds all calls that it reads, so more would cost memory.
 constexpr Duration kLookAtAllEvery = Milliseconds(20);
-constexpr int kSocketsMax = 1024;
-constexpr int kVainLooks = 8;
-// Answers of so many events leave together. While answers are held, their clients have nothing to do.
-constexpr size_t kHeldEventsMax = 32;
+constexpr int kSocketsMax = 8;
 // How long requests are served in a turn, and how often they ask before the clock is read again.
 constexpr Duration kWorkMax = Milliseconds(10);
 constexpr uint32_t kQuestionsPerLook = 16;
-// The longest wait for an event while sockets may wait for their turn.
-constexpr Duration kIdleMax = Milliseconds(50);
 
 }  // namespace
 
@@ -74,13 +66,9 @@ EventLoop::~EventLoop() {
 }
 
 size_t EventLoop::Poll(Time until) {
-  PushHeldWrites();
   roughly_now_.reset();
   ++turn_;
   woke_at_ = kTimeNever;
-  PacedReads& reads = PacedReads::Get();
-  // Handle first what was read already. Sockets that wait for their turn cause no event.
-  if (reads.BeginTurn(!has_more_)) until = std::min(until, has_more_ ? Now() : Now() + kIdleMax);
   // gRPC has its own clock, so convert the deadline to a duration.
   const Time now = Now();
   // Time::min() is a deadline like any other, and too far away to subtract from.
@@ -90,14 +78,12 @@ size_t EventLoop::Poll(Time until) {
   size_t handled = HandleNext(deadline) ? 1 : 0;
   if (Now() > looked_at_ + kLookAtAllEvery) LookAtSockets();
   for (int looks = 0; looks < kLooks && handled < events_max_;) {
-    if (!HandleNext(gpr_inf_past(GPR_CLOCK_MONOTONIC))) {
+    if (HandleNext(gpr_inf_past(GPR_CLOCK_MONOTONIC))) {
+      ++handled;
+    } else {
       ++looks;
-    } else if (++handled % kHeldEventsMax == 0) {
-      PushHeldWrites();
     }
   }
-  has_more_ = handled >= events_max_;
-  reads.EndTurn();
   if (woke_at_ == kTimeNever) woke_at_ = Now();
   return handled;
 }
@@ -114,16 +100,12 @@ bool EventLoop::HasWorkedLong() {
 }
 
 // gRPC looks at sockets only when it finds no event, and then at one of them. With hundreds of clients, other nodes
-// would be heard too late. So now and then this makes gRPC look until there is nothing left to read.
+// would be heard too late. So now and then this makes gRPC look at more of them.
 void EventLoop::LookAtSockets() {
-  PushHeldWrites();
   void* tag = nullptr;
   bool ok = false;
-  for (int sockets = 0, in_vain = 0; sockets < kSocketsMax && in_vain < kVainLooks; ++sockets) {
-    const uint64_t reads = PacedReads::CountReads();
-    const auto status = no_events_.AsyncNext(&tag, &ok, gpr_inf_past(GPR_CLOCK_MONOTONIC));
-    CHECK_EQ(status, grpc::CompletionQueue::TIMEOUT);
-    in_vain = PacedReads::CountReads() == reads ? in_vain + 1 : 0;
+  for (int sockets = 0; sockets < kSocketsMax; ++sockets) {
+    CHECK_EQ(no_events_.AsyncNext(&tag, &ok, gpr_inf_past(GPR_CLOCK_MONOTONIC)), grpc::CompletionQueue::TIMEOUT);
   }
   looked_at_ = Now();
 }

@@ -106,8 +106,7 @@ class EventLoop {
   void BeginWork() { working_turn_ = 0; }
 
   // Waits for an event, until `until` at most. Then handles it together with all others that are ready, because what
-  // has gathered makes one batch. Returns how many there were. Unary answers that they have written may be held back;
-  // `PushHeldWrites` or the next `Poll` sends them.
+  // has gathered makes one batch. Returns how many there were.
   size_t Poll(Time until);
   // When the last `Poll` had its first event, or ended without one.
   Time woke_at() const { return woke_at_; }
@@ -127,8 +126,7 @@ class EventLoop {
   Time work_began_;            // at that moment
   uint32_t questions_ = 0;     // since then
   bool has_worked_long_ = false;
-  Time looked_at_;         // when all sockets were last looked at
-  bool has_more_ = false;  // the last turn may have left events behind
+  Time looked_at_;  // when all sockets were last looked at
   TimerQueue timers_;
   std::atomic<size_t> pending_{0};
 };

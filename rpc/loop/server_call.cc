@@ -6,7 +6,6 @@
 #include <glog/logging.h>
 #include <grpcpp/impl/codegen/proto_utils.h>
 
-#include "rpc/loop/held_writes.h"
 #include "rpc/loop/request_bytes.h"
 
 namespace decree::rpc {
@@ -173,7 +172,6 @@ void ServerCall::OnWritten(bool ok) {
 void ServerCall::End(const grpc::Status& status) {
   if (std::exchange(is_ending_, true)) return;
   SetBusy(false);
-  const HoldWrites hold;
   wire_.Finish(status, Tag(finished_));
 }
 
@@ -186,7 +184,6 @@ void ServerCall::WriteAndEnd(const Message& message) {
   if (std::exchange(is_ending_, true)) return;
   CHECK(!is_writing_);
   SetBusy(false);
-  const HoldWrites hold;
   wire_.WriteAndFinish(BytesOf(message), grpc::WriteOptions(), grpc::Status::OK, Tag(finished_));
 }
 

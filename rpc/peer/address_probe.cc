@@ -12,6 +12,7 @@
 #include <grpcpp/impl/codegen/proto_utils.h>
 
 #include "rpc/channel_arguments.h"
+#include "rpc/deadline.h"
 #include "rpc/host_port.h"
 
 namespace decree::rpc {
@@ -19,10 +20,6 @@ namespace {
 
 // After the first reply the others get this long, so that a member that hangs does not delay the start.
 constexpr Duration kOtherRepliesWithin = Milliseconds(100);
-
-gpr_timespec DeadlineIn(Duration wait) {
-  return gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC), gpr_time_from_nanos(wait.count(), GPR_TIMESPAN));
-}
 
 // One call that sends a greeting and reads the reply. The tag of each of its operations is the object itself.
 class Greeting {

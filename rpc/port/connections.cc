@@ -1,14 +1,16 @@
 #include "rpc/port/connections.h"
 
+#include <linux/tcp.h>
+#include <netinet/in.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <chrono>
 #include <vector>
 
 #include "paxos/base/rare_case.h"
-#include "rpc/loop/goaway.h"
 #include "rpc/loop/reset_socket.h"
 
 namespace decree::rpc {
@@ -21,7 +23,7 @@ constexpr Duration kLookEvery = Milliseconds(20);
 constexpr Duration kAnswerTime = Seconds(1);
 
 // The last answer may still be on its way for a while.
-bool IsUsed(const ConnectionUse& use, Time now) { return use.is_busy || now - use.busy_until < kAnswerTime; }
+bool IsUsed(const ConnectionUse& use, Time now) { return use.is_busy || now - use.busy_until.load() < kAnswerTime; }
 
 // Identifies the open file; 0 if there is none.
 ino_t FileOf(int fd) {
@@ -34,14 +36,20 @@ bool HasUnread(int fd) {
   return ioctl(fd, FIONREAD, &bytes) == 0 && bytes > 0;
 }
 
+uint64_t ReceivedBytes(int fd) {
+  tcp_info info{};
+  socklen_t size = sizeof(info);
+  return getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 ? info.tcpi_bytes_received : 0;
+}
+
 }  // namespace
 
-bool Connections::IsOne(Which which, const Connection& connection, Time now) const {
-  if (IsUsed(*connection.use, now) && (limits_.trusts_used || which == Which::kIdle)) return false;
-  return which != Which::kUnread || HasUnread(connection.fd);
+bool Connections::IsSpared(const Connection& connection, Time now) const {
+  return limits_.trusts_used && IsUsed(*connection.use, now);
 }
 
 Connections::Verdict Connections::Admit(int fd, const std::string& caller, const std::string& client, Time now) {
+  const std::lock_guard lock(mutex_);
   Verdict verdict = Verdict::kAdmitted;
   if (!HasRoomFor(client)) Sweep(now);
   if (!HasRoomFor(client)) {
@@ -55,12 +63,14 @@ Connections::Verdict Connections::Admit(int fd, const std::string& caller, const
                                           .file = FileOf(fd),
                                           .caller = caller,
                                           .use = std::make_shared<ConnectionUse>(),
-                                          .was_sent_away = false});
+                                          .received_bytes = 0,
+                                          .sampled_at = now});
   ++count_;
   return verdict;
 }
 
 size_t Connections::Count(Time now) {
+  const std::lock_guard lock(mutex_);
   Sweep(now);
   return count_;
 }
@@ -116,36 +126,54 @@ bool Connections::DisplaceOneOf(Client& client, Time now) {
 }
 
 Connections::Use Connections::UseOf(const std::string& caller) {
+  const std::lock_guard lock(mutex_);
   const auto [client, connection] = Find(caller);
   // A connection that was displaced meanwhile is unknown here, and nobody reads its state.
   return client != nullptr ? connection->use : std::make_shared<ConnectionUse>();
 }
 
-void Connections::SetPace(const std::string& caller, PacedReads::Pace pace) {
-  const auto [client, connection] = Find(caller);
-  if (client != nullptr && FileOf(connection->fd) == connection->file) PacedReads::Get().SetPace(connection->fd, pace);
-}
-
 void Connections::Reset(const std::string& caller) {
+  const std::lock_guard lock(mutex_);
   if (const auto [client, connection] = Find(caller); client != nullptr) Reset(*client, connection);
 }
 
 void Connections::Reset(Which which, Time now) {
+  const std::lock_guard lock(mutex_);
   for (auto& [name, client] : clients_) {
     for (auto one = client.connections.begin(); one != client.connections.end();) {
       const auto next = std::next(one);
-      if (IsOne(which, *one, now)) Reset(client, one);
+      if (!IsSpared(*one, now) && (which == Which::kAll || HasUnread(one->fd))) Reset(client, one);
       one = next;
     }
   }
 }
 
-void Connections::SendAway() {
-  for (auto& [name, client] : clients_) {
-    for (Connection& one : client.connections) {
-      if (!one.was_sent_away && FileOf(one.fd) == one.file) one.was_sent_away = SendGoaway(one.fd);
+std::vector<std::string> Connections::ResetBusiest(Time now) {
+  struct Sample {
+    Clients::value_type* client;
+    std::list<Connection>::iterator connection;
+    double bytes_per_second;
+  };
+  const std::lock_guard lock(mutex_);
+  std::vector<Sample> samples;
+  double sum = 0;
+  for (Clients::value_type& client : clients_) {
+    for (auto one = client.second.connections.begin(); one != client.second.connections.end(); ++one) {
+      if (IsSpared(*one, now) || FileOf(one->fd) != one->file) continue;
+      const uint64_t before = std::exchange(one->received_bytes, std::max(one->received_bytes, ReceivedBytes(one->fd)));
+      const std::chrono::duration<double> time = std::max<Duration>(now - one->sampled_at, kLookEvery);
+      one->sampled_at = now;
+      samples.push_back({&client, one, static_cast<double>(one->received_bytes - before) / time.count()});
+      sum += samples.back().bytes_per_second;
     }
   }
+  std::vector<std::string> clients;
+  for (const Sample& sample : samples) {
+    if (sample.bytes_per_second == 0 || sample.bytes_per_second * static_cast<double>(samples.size()) < sum) continue;
+    clients.push_back(sample.client->first);
+    Reset(sample.client->second, sample.connection);
+  }
+  return clients;
 }
 
 std::pair<Connections::Client*, std::list<Connections::Connection>::iterator> Connections::Find(

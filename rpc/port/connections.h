@@ -6,20 +6,22 @@
 // connections and leaves them idle hurts only itself. If all connections are in use, the new one is refused.
 //
 // A client is known by its address, like the owner of a session. Even in a flood, a new connection costs little more
-// than a look at one other. For the loop's thread.
+// than a look at one other. Thread-safe.
 
 #include <sys/types.h>
 
 #include <cstddef>
+#include <cstdint>
 #include <list>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <unordered_map>
 #include <utility>
+#include <vector>
 
 #include "paxos/base/time.h"
 #include "rpc/loop/callers.h"
-#include "rpc/loop/paced_reads.h"
 
 namespace decree::rpc {
 
@@ -44,21 +46,17 @@ class Connections {
   Verdict Admit(int fd, const std::string& caller, const std::string& client, Time now);
   // The state of this connection, which whoever serves its calls must keep up to date.
   Use UseOf(const std::string& caller);
-  // Sets how this connection is read from now on.
-  void SetPace(const std::string& caller, PacedReads::Pace pace);
   // Resets this connection if it is open, and drops unread and unsent data.
   void Reset(const std::string& caller);
   enum class Which {
     kUnread,  // with unread data
-    kIdle,    // without a request under way, and with time for the last answer to have left
     kAll,
   };
   // Resets them, except for those in use if `Limits::trusts_used` is set.
   void Reset(Which which, Time now);
-
-  // Tells all clients to take their next calls elsewhere, while what arrives is served. A client in the middle of an
-  // answer can only be told later, so call this repeatedly.
-  void SendAway();
+  // Resets the connections that have received at least the average rate since the last call, with the same exception.
+  // Returns the client of each.
+  std::vector<std::string> ResetBusiest(Time now);
 
   // The number of open connections. First looks for those that gRPC has closed, unless it has done so a moment ago.
   size_t Count(Time now);
@@ -69,7 +67,9 @@ class Connections {
     ino_t file;
     std::string caller;
     Use use;
-    bool was_sent_away = false;
+    // The bytes that had arrived at the last look, or at admission.
+    uint64_t received_bytes = 0;
+    Time sampled_at;
   };
   struct Client {
     std::list<Connection> connections;  // newest last; those found in use move to the end
@@ -77,7 +77,7 @@ class Connections {
   };
   using Clients = std::unordered_map<std::string, Client>;
 
-  bool IsOne(Which which, const Connection& connection, Time now) const;
+  bool IsSpared(const Connection& connection, Time now) const;
   bool HasRoomFor(const std::string& client) const;
   size_t CountOf(const std::string& client) const;
   // Forgets connections that gRPC has closed, if it is time to look.
@@ -91,6 +91,7 @@ class Connections {
   void Forget(Client& client, std::list<Connection>::iterator connection);
 
   const Limits limits_;
+  std::mutex mutex_;  // guards what follows
   Clients clients_;
   size_t count_ = 0;
   Time swept_;

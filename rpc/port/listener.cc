@@ -136,7 +136,7 @@ void Listener::Close() {
   }
   taken_.notify_one();
   const uint64_t one = 1;
-  static_cast<void>(write(wake_, &one, sizeof(one)));
+  PCHECK(wake_ < 0 || write(wake_, &one, sizeof(one)) == sizeof(one));
   if (thread_.joinable()) thread_.join();
   // Whoever connects now is refused at once, and tries another node.
   CloseSockets();

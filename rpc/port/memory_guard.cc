@@ -34,6 +34,15 @@ constexpr Duration kHopeless = Seconds(5);
 MemoryGuard::MemoryGuard(size_t bytes_max, Actions actions)
     : bytes_max_(bytes_max), actions_(std::move(actions)), limit_(FirstLimit()) {}
 
+void MemoryGuard::Start(const Clock& clock) {
+  thread_ = std::jthread([this, &clock](const std::stop_token& stop) {
+    while (!stop.stop_requested()) {
+      Look(clock.Now());
+      std::this_thread::sleep_for(kMeasureEvery);
+    }
+  });
+}
+
 void MemoryGuard::Look(Time now) {
   if (now < looked_at_ + kMeasureEvery) return;
   looked_at_ = now;
@@ -60,10 +69,10 @@ void MemoryGuard::Act(Time now, size_t held) {
   last_reset_ = now;
   held_then_ = held;
   if (!first_reset_.has_value()) {
-    RARE_CASE("idle connections were reset for their memory");
+    RARE_CASE("the busiest connections were reset for their memory");
     first_reset_ = now;
-    actions_.note(StrCat(problem, ": connections without a request under way are reset"));
-    actions_.reset_idle();
+    actions_.note(StrCat(problem, ": the busiest connections are reset"));
+    actions_.reset_busiest();
   } else if (now < *first_reset_ + kHopeless) {
     RARE_CASE("all connections of clients were reset for their memory");
     actions_.note(StrCat(problem, ": all connections of clients are reset"));

@@ -13,7 +13,6 @@
 #include "paxos/base/rare_case.h"
 #include "rpc/channel_arguments.h"
 #include "rpc/loop/caller_address.h"
-#include "rpc/loop/frame_watch.h"
 #include "rpc/loop/shared_queue.h"
 
 namespace decree::rpc {
@@ -55,7 +54,6 @@ Port::Port(EventLoop& loop, Budget& answers, Options options)
           {.answers = answers, .requests = requests_}, options_.calls,
           {.disconnect = [this](const std::string& caller) { connections_.Reset(caller); },
            .use_of = [this](const std::string& caller) { return connections_.UseOf(caller); },
-           .on_known = [this](const std::string& caller) { connections_.SetPace(caller, options_.reads); },
            .on_flood = [this](const std::string& client) { rates_.Charge(client, kFloodCost, loop_.RoughlyNow()); },
            .drop_unread = [this] { connections_.Reset(Connections::Which::kUnread, loop_.RoughlyNow()); },
            .note = [this](const std::string& problem) { Note(StrCat(options_.address, ": ", problem)); }}),
@@ -115,9 +113,8 @@ void Port::Open() {
                       }});
 }
 
-void Port::SendAway() {
+void Port::StopAccepting() {
   if (std::exchange(is_open_, false)) listener_.Close();
-  connections_.SendAway();
 }
 
 void Port::StopListening() {
@@ -126,9 +123,9 @@ void Port::StopListening() {
   requests_.Close();
 }
 
-void Port::NoteWaitingRequests() {
-  const size_t bytes = requests_.excused();
-  if (std::exchange(waiting_bytes_, bytes) != bytes) PacedReads::Get().NoteFinished(bytes);
+void Port::ResetBusiest() {
+  const Time now = loop_.Now();
+  for (const std::string& client : connections_.ResetBusiest(now)) rates_.Charge(client, kFloodCost, now);
 }
 
 void Port::OnCaller(const Listener::Caller& caller) {
@@ -144,7 +141,6 @@ void Port::OnCaller(const Listener::Caller& caller) {
     close(caller.fd);
     return;
   }
-  PacedReads::Get().Set(caller.fd, PacedReads::Pace::kInTurns, static_cast<uint32_t>(std::hash<std::string>{}(client)));
   grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters connection;
   connection.fd = caller.fd;
   acceptor_->HandleNewConnection(&connection);

@@ -18,7 +18,6 @@
 #include "rpc/loop/callers.h"
 #include "rpc/loop/event_loop.h"
 #include "rpc/loop/methods.h"
-#include "rpc/loop/paced_reads.h"
 #include "rpc/port/calls.h"
 #include "rpc/port/connections.h"
 #include "rpc/port/listener.h"
@@ -38,8 +37,6 @@ class Port {
     Callers::Limits calls;
     // The number of concurrent calls that a connection is told it may have.
     int calls_told = 256;
-    // How a connection is read once one of its requests was served. Until then, all connections share turns.
-    PacedReads::Pace reads = PacedReads::Pace::kInTurns;
     // The size of the largest message that is accepted, in bytes.
     size_t message_bytes_max = 0;
     // How many bytes gRPC may use for calls and connections before it cancels some; 0 means no limit.
@@ -59,13 +56,12 @@ class Port {
   Methods& methods() { return calls_.methods(); }
   // Begins to accept connections.
   void Open();
-  // Stops accepting connections, and tells clients to take their next calls elsewhere. What arrives meanwhile is
-  // served. Call it repeatedly until all connections are gone, because some clients can only be told later.
-  void SendAway();
+  // Stops accepting connections. The open ones are served on.
+  void StopAccepting();
   // Stops accepting connections, and refuses requests that wait to be read.
   void StopListening();
-  // Ends all calls, and waits for them. Call it from another thread than the loop's. The deadline, at which they are
-  // cut off, is not of the wall clock, which somebody may set back meanwhile.
+  // Sends GOAWAY, rejects new calls, and waits for the open ones. Call it from another thread than the loop's. The
+  // deadline, at which they are cut off, is not of the wall clock, which somebody may set back meanwhile.
   void Shutdown(gpr_timespec deadline = gpr_now(GPR_CLOCK_MONOTONIC)) {
     if (server_ != nullptr) server_->Shutdown(deadline);
   }
@@ -74,11 +70,9 @@ class Port {
   // The port's number, chosen by the system if the address has port 0.
   uint16_t number() const { return listener_.port(); }
 
-  // Leaves room in gRPC's quota for requests that have come, and wait to be served. Call it in each turn of the loop.
-  void NoteWaitingRequests();
-
-  // Resets many connections at once.
-  void Reset(Connections::Which which) { connections_.Reset(which, loop_.Now()); }
+  // For the memory guard, on any thread. The clients of the busiest connections are charged as for a flood.
+  void ResetBusiest();
+  void ResetAll() { connections_.Reset(Connections::Which::kAll, loop_.Now()); }
 
   struct Usage {
     size_t connections = 0;
@@ -101,8 +95,7 @@ class Port {
   RateLimiter rates_;
   Listener listener_;
   Connections connections_;
-  Budget requests_;           // room for those being read or waiting to be admitted
-  size_t waiting_bytes_ = 0;  // of requests that have come, as last noted
+  Budget requests_;  // room for those being read or waiting to be admitted
   Callers callers_;
   Calls calls_;
   RecentProblems problems_;

@@ -78,7 +78,7 @@ check bench 'bench/|rpc/|kv/|paxos/|decree/|etcd/|absl/|grpc' ""
 check rpc 'rpc/|kv/|paxos/|decree/|absl/|grpc' "$leveldb"
 
 # What stands at the top of rpc/ for all rooms.
-shared='rpc/(channel_arguments|failure|history_limits|host_port|leader_hint|legacy_status|pipelined_methods|printable|range_pages|read_modes|read_token|recent_problems|renewing_channel|version)\.h|decree/(v1/|page_keys\.h|read_options\.h)|absl/|grpc|paxos/base/'
+shared='rpc/(channel_arguments|deadline|failure|history_limits|host_port|leader_hint|legacy_status|pipelined_methods|printable|range_pages|read_modes|read_token|recent_problems|renewing_channel|version)\.h|decree/(v1/|page_keys\.h|read_options\.h)|absl/|grpc|paxos/base/'
 check rpc/loop "rpc/loop/|$shared" "$leveldb"
 check rpc/port "rpc/(port|loop)/|$shared" "$leveldb"
 check rpc/peer "rpc/(loop|peer)/|paxos/|$shared" "$leveldb"

@@ -77,7 +77,9 @@ class HostileTest : public testing::Test {
       EXPECT_LT(peak, memory_max_);
     }
     const Duration stall = stalls_->Longest();
-    if (stall > kStallMax) {
+    if (!must_keep_leadership_) {
+      std::cout << "the leadership was " << (BallotOf(leader_) == ballot_ ? "kept" : "lost") << "\n";
+    } else if (stall > kStallMax) {
       std::cout << "this machine had no processor for " << ToMilliseconds(stall)
                 << " ms: nothing is said of the leader\n";
     } else {
@@ -110,6 +112,7 @@ class HostileTest : public testing::Test {
   const std::unique_ptr<StallWatch> stalls_;
   ProcessCluster cluster_;
   uint64_t memory_max_ = kMemoryMax;
+  bool must_keep_leadership_ = true;
   const uint32_t leader_;
   const std::pair<uint64_t, uint32_t> ballot_;
   std::unique_ptr<Client> other_;

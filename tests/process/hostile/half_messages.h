@@ -1,6 +1,5 @@
 #pragma once
-// A client that begins many large messages, and ends none. It keeps to HTTP/2's rules, unless it is to make calls
-// behind them: then it does not acknowledge how many it may have.
+// A client that begins many large messages, and ends none. It keeps to HTTP/2's rules.
 
 #include <atomic>
 #include <cstddef>
@@ -16,7 +15,6 @@ class HalfMessages {
     size_t calls = 0;             // by each
     size_t message_bytes = 0;     // as announced
     size_t bytes_sent_max = 0;    // of each message
-    size_t calls_behind = 0;      // by each connection, in one go when it has sent that
     size_t frame_bytes = 16'384;  // of a message, in each frame but the first
     size_t addresses = 1;         // of this machine, from which it connects
     bool comes_again = false;     // with a new connection for each that is lost

@@ -1,5 +1,6 @@
 #include "tests/process/support/clients.h"
 
+#include <iostream>
 #include <memory>
 #include <utility>
 
@@ -43,7 +44,7 @@ void Clients::AddPlain(const std::vector<std::string>& endpoints, const std::str
   if (looks_often) arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 200);
   const std::shared_ptr<v1::KV::Stub> stub =
       v1::KV::NewStub(grpc::CreateCustomChannel(target, grpc::InsecureChannelCredentials(), arguments));
-  Add(policy, [stub, policy](int number) {
+  Add(policy, [this, stub, policy, last_cut = -2](int number) mutable {
     grpc::ClientContext context;
     grpc::Status status;
     if (number % 2 == 0) {
@@ -57,6 +58,11 @@ void Clients::AddPlain(const std::vector<std::string>& endpoints, const std::str
       get.set_key(policy);
       v1::GetResponse response;
       status = stub->Get(&context, get, &response);
+    }
+    // gRPC cancels a call that crosses the GOAWAY of its shutdown. The next one must go elsewhere.
+    if (status.error_code() == grpc::StatusCode::CANCELLED && std::exchange(last_cut, number) != number - 1) {
+      ++cut_off_;
+      return std::string();
     }
     return status.ok() ? "" : std::to_string(status.error_code()) + " " + status.error_message();
   });
@@ -90,6 +96,7 @@ void Clients::Stop() {
 
 void Clients::StopAndCheck(Client& observer) {
   Stop();
+  std::cout << cut_off_ << " plain unary calls were cut off, and " << answered_ << " requests were made\n";
   EXPECT_TRUE(errors_.empty()) << errors_.size() << " errors, such as " << errors_.front();
   const auto last = observer.Get("library");
   ASSERT_TRUE(last.ok()) << last.status();

@@ -36,6 +36,7 @@ class Clients {
 
   std::atomic<bool> stops_{false};
   std::atomic<int> answered_{0};
+  std::atomic<int> cut_off_{0};
   std::atomic<uint64_t> puts_{0};  // of the library's
   std::mutex mutex_;
   std::vector<std::string> errors_;

@@ -40,15 +40,8 @@ decree_test(NAME rpc_test LABEL unit
     loop/caller_address_test.cc
     loop/callers_test.cc
     loop/event_loop_test.cc
-    loop/frame_watch_test.cc
-    loop/goaway_test.cc
-    loop/header_fields_test.cc
-    loop/held_writes_test.cc
-    loop/message_watch_test.cc
-    loop/paced_reads_test.cc
     loop/request_bytes_test.cc
     loop/shared_pool_test.cc
-    loop/unfinished_messages_test.cc
     options/arguments_test.cc
     options/server_options_test.cc
     options/units_test.cc

@@ -155,7 +155,7 @@ TEST_F(CallersTest, AConnectionIsInUseUntilItsAnswersHaveHadTimeToLeave) {
   EXPECT_TRUE(use_.is_busy);
   Answer(2);
   EXPECT_FALSE(use_.is_busy);
-  EXPECT_EQ(use_.busy_until, now_);
+  EXPECT_EQ(use_.busy_until.load(), now_);
 }
 
 }  // namespace

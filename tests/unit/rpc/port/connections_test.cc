@@ -41,7 +41,7 @@ class ConnectionsTest : public testing::Test {
     return IsAdmitted(number) && recv(pairs_[number][1], &byte, 1, MSG_DONTWAIT) != 0;
   }
   void Use(size_t number, bool is_used = true) { connections_.UseOf(std::to_string(number))->is_busy = is_used; }
-  void Answer(size_t number) { *connections_.UseOf(std::to_string(number)) = {.is_busy = false, .busy_until = now_}; }
+  void Answer(size_t number) { connections_.UseOf(std::to_string(number))->busy_until = now_; }
   // Closes it as gRPC does.
   void Close(size_t number) {
     close(pairs_[number][0]);
@@ -84,16 +84,6 @@ TEST_F(ConnectionsTest, OneWhoseAnswerIsOnItsWayIsSparedAsLongAsAnotherIsIdle) {
   EXPECT_EQ(verdicts_[Connect("a")], Verdict::kAdmittedForAnother);
   EXPECT_FALSE(IsOpen(1));
   EXPECT_TRUE(IsOpen(0));
-}
-
-TEST_F(ConnectionsTest, TheTimeForAnAnswerEnds) {
-  for (size_t i = 0; i < 3; ++i) Connect("a");
-  for (size_t i = 0; i < 3; ++i) Answer(i);
-  connections_.Reset(Connections::Which::kIdle, now_);
-  for (size_t i = 0; i < 3; ++i) EXPECT_TRUE(IsOpen(i)) << i;
-  now_ += Seconds(2);
-  connections_.Reset(Connections::Which::kIdle, now_);
-  for (size_t i = 0; i < 3; ++i) EXPECT_FALSE(IsOpen(i)) << i;
 }
 
 TEST_F(ConnectionsTest, IfAllAreUsedTheNextIsRefused) {
@@ -171,14 +161,12 @@ TEST_F(ConnectionsTest, WhatWaitsToBeReadGoesWithItsConnection) {
   EXPECT_EQ(verdicts_[Connect("a")], Verdict::kAdmitted);
 }
 
-TEST_F(ConnectionsTest, ManyAreEndedByWhatTheyDo) {
+TEST_F(ConnectionsTest, ResetsAllIncludingThoseInUse) {
   const size_t idle = Connect("a");
   const size_t used = Connect("b");
   Use(used);
-  connections_.Reset(Connections::Which::kIdle, now_);
-  EXPECT_FALSE(IsOpen(idle));
-  EXPECT_TRUE(IsOpen(used));
   connections_.Reset(Connections::Which::kAll, now_);
+  EXPECT_FALSE(IsOpen(idle));
   EXPECT_FALSE(IsOpen(used));
   EXPECT_EQ(connections_.Count(now_), 0u);
 }

@@ -1,11 +1,15 @@
 #include "rpc/port/memory_guard.h"
 
 #include <cstring>
+#include <latch>
+#include <mutex>
 #include <string>
 #include <vector>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+
+#include "paxos/base/posix_clock.h"
 
 namespace decree::rpc {
 namespace {
@@ -46,7 +50,7 @@ class MemoryGuardTest : public testing::Test {
                             done_.emplace_back("trim");
                             held_ -= free_;
                           },
-                      .reset_idle = [this] { done_.emplace_back("idle"); },
+                      .reset_busiest = [this] { done_.emplace_back("busiest"); },
                       .reset_all = [this] { done_.emplace_back("all"); },
                       .note = [this](const std::string& problem) { problem_ = problem; }}};
 };
@@ -67,9 +71,9 @@ TEST_F(MemoryGuardTest, WhatIsFreeIsGivenBackFirst) {
   EXPECT_EQ(problem_, "");
 }
 
-TEST_F(MemoryGuardTest, ThenIdleConnectionsGo) {
+TEST_F(MemoryGuardTest, ThenTheBusiestConnectionsGo) {
   for (int i = 0; i < 2; ++i) {  // If that was enough, the same is enough again.
-    EXPECT_THAT(Look(Milliseconds(20), kLimit + 1), ElementsAre("trim", "idle"));
+    EXPECT_THAT(Look(Milliseconds(20), kLimit + 1), ElementsAre("trim", "busiest"));
     EXPECT_THAT(problem_, HasSubstr("512 MiB"));
     EXPECT_THAT(Look(Milliseconds(20), kLimit), IsEmpty());
   }
@@ -96,23 +100,36 @@ TEST_F(MemoryGuardTest, WhatGrowsOnIsNotWaitedFor) {
 // Caches that take more than they were given, say: to reset connections for ever would not help.
 TEST_F(MemoryGuardTest, WhatClientsDoNotHoldIsNotTheirFault) {
   const size_t held = kLimit + kMiB;
-  EXPECT_THAT(Look(Seconds(1), held), ElementsAre("trim", "idle"));
+  EXPECT_THAT(Look(Seconds(1), held), ElementsAre("trim", "busiest"));
   for (int i = 0; i < 4; ++i) EXPECT_THAT(Look(Seconds(1), held), ElementsAre("trim", "all")) << i;
   EXPECT_THAT(Look(Seconds(1), held), ElementsAre("trim"));
   EXPECT_THAT(problem_, HasSubstr("--memory"));
   EXPECT_THAT(Look(Seconds(1), held + MemoryGuard::kReserve / 2), IsEmpty());
-  EXPECT_THAT(Look(Seconds(1), held + MemoryGuard::kReserve / 2 + 1), ElementsAre("trim", "idle"));
+  EXPECT_THAT(Look(Seconds(1), held + MemoryGuard::kReserve / 2 + 1), ElementsAre("trim", "busiest"));
   // It is forgotten as soon as the limit is kept again.
   EXPECT_THAT(Look(Seconds(1), kLimit), IsEmpty());
-  EXPECT_THAT(Look(Seconds(1), kLimit + 1), ElementsAre("trim", "idle"));
+  EXPECT_THAT(Look(Seconds(1), kLimit + 1), ElementsAre("trim", "busiest"));
 }
 
 // Those who come again as fast as they are reset must not raise the limit.
 TEST_F(MemoryGuardTest, WhatWasWithinTheLimitInBetweenIsClients) {
   for (int i = 0; i < 100; ++i) {
-    EXPECT_THAT(Look(Seconds(1), kLimit + 1), ElementsAre("trim", "idle")) << i;
+    EXPECT_THAT(Look(Seconds(1), kLimit + 1), ElementsAre("trim", "busiest")) << i;
     EXPECT_THAT(Look(Seconds(1), kLimit), IsEmpty());
   }
+}
+
+TEST(MemoryGuardThreadTest, ActsWithoutTheEventLoop) {
+  const PosixClock clock;
+  std::latch was_reset(1);
+  std::once_flag once;
+  MemoryGuard guard(kMax, {.measure = [] { return kMax; },
+                           .trim = [] {},
+                           .reset_busiest = [&] { std::call_once(once, [&] { was_reset.count_down(); }); },
+                           .reset_all = [] {},
+                           .note = [](const std::string&) {}});
+  guard.Start(clock);
+  was_reset.wait();
 }
 
 TEST(MeasureHeldTest, WhatIsWrittenToIsHeld) {

@@ -1,12 +1,10 @@
 #include "rpc/port/port.h"
 
-#include <linux/sockios.h>
-#include <sys/ioctl.h>
-
 #include <chrono>
 #include <memory>
 #include <optional>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -16,8 +14,7 @@
 #include "decree/v1/kv.pb.h"
 #include "paxos/base/posix_clock.h"
 #include "rpc/channel_arguments.h"
-#include "rpc/loop/held_writes.h"
-#include "rpc/loop/paced_reads.h"
+#include "rpc/deadline.h"
 #include "tests/unit/rpc/loop/loop_fixture.h"
 #include "tests/unit/rpc/port/caller.h"
 
@@ -104,16 +101,47 @@ TEST_F(CallsTest, AClientThatIsSentAwayKeepsItsCallAndBeginsNoOther) {
   Caller caller(loop_, address());
   Caller::Call& under_way = caller.Begin(kMethod);
   while (open_.empty()) Turn();
-  port_->SendAway();
+  port_->StopAccepting();
+  const std::jthread shutdown([this] { port_->Shutdown(DeadlineIn(Seconds(20))); });
   const Time until = loop_.Now() + Milliseconds(200);
   while (loop_.Now() < until) Turn();
   EXPECT_EQ(port_->CountUsage().connections, 1u);
   EXPECT_FALSE(open_[0]->call().is_ending());
-  const grpc::Status refused = caller.Status(caller.Begin(kMethod));
-  EXPECT_EQ(refused.error_code(), grpc::StatusCode::UNAVAILABLE);
-  EXPECT_THAT(refused.error_message(), testing::HasSubstr("refused"));
+  EXPECT_FALSE(caller.Status(caller.Begin(kMethod)).ok());
+  EXPECT_EQ(open_.size(), 1u);
   open_[0]->call().End(grpc::Status::OK);
   EXPECT_TRUE(caller.Status(under_way).ok());
+  while (!open_[0]->is_gone()) Turn();
+  open_.clear();
+}
+
+TEST_F(CallsTest, ResetsTheBusiestConnectionAndSparesAQuietOne) {
+  ASSERT_TRUE(Open("127.0.0.1:0"));
+  Caller quiet(loop_, address());
+  quiet.Begin(kMethod);
+  while (open_.empty()) Turn();
+  Caller busy(loop_, address());
+  Caller::Call& call = busy.Begin(kMethod);
+  for (int i = 0; i < 200; ++i) busy.Begin(kMethod);
+  while (open_.size() < 202) Turn();
+  port_->ResetBusiest();
+  EXPECT_EQ(busy.Status(call).error_code(), grpc::StatusCode::UNAVAILABLE);
+  EXPECT_FALSE(open_[0]->call().is_ending());
+}
+
+// gRPC resets such a stream while its message is still arriving.
+TEST_F(CallsTest, LargeCallsThatAreRejectedUnreadKeepTheirConnection) {
+  ASSERT_TRUE(Open("127.0.0.1:0"));
+  Caller caller(loop_, address());
+  caller.Begin(kMethod);
+  while (open_.empty()) Turn();
+  v1::PutRequest put;
+  put.set_value(std::string(200'000, 'x'));
+  for (int i = 0; i < 2500; ++i) {
+    Caller::Call& call = caller.Send("/no.such/Method", put);
+    ASSERT_EQ(caller.Status(call).error_code(), grpc::StatusCode::UNIMPLEMENTED) << i;
+  }
+  EXPECT_FALSE(open_[0]->call().is_ending());
 }
 
 TEST_F(CallsTest, WhatIsNotServedIsRefusedWithWhatThePortIsFor) {
@@ -188,33 +216,6 @@ TEST_F(CallsTest, WhoIsCutOffOftenIsTurnedAwayForAWhile) {
   EXPECT_TRUE(open_.empty());
   for (int i = 0; i < 5; ++i) Turn();
   EXPECT_THAT(port_->Problems(), testing::Contains(testing::HasSubstr("127.0.0.1 connects to")));
-}
-
-// How many bytes the kernel has taken for callers, and has not sent.
-size_t CountHeldBytes() {
-  int all = 0;
-  for (int fd = 0; fd < 1024; ++fd) {
-    int bytes = 0;
-    if (PacedReads::IsPaced(fd) && ioctl(fd, SIOCOUTQNSD, &bytes) == 0) all += bytes;
-  }
-  return static_cast<size_t>(all);
-}
-
-TEST_F(CallsTest, AnswersOfATurnLeaveTogether) {
-  ASSERT_TRUE(Open("127.0.0.1:0"));
-  Caller caller(loop_, address());
-  std::vector<Caller::Call*> calls;
-  for (int i = 0; i < 2; ++i) calls.push_back(&caller.Begin(kMethod));
-  while (open_.size() < 2) Turn();
-  EXPECT_EQ(CountHeldBytes(), 0u);
-  open_[0]->call().WriteAndEnd(v1::GetResponse());
-  const size_t of_one = CountHeldBytes();
-  EXPECT_GT(of_one, 0u);
-  open_[1]->call().End(grpc::Status::OK);
-  EXPECT_GT(CountHeldBytes(), of_one);
-  PushHeldWrites();
-  EXPECT_EQ(CountHeldBytes(), 0u);
-  for (Caller::Call* const call : calls) EXPECT_TRUE(caller.AnswerTo<v1::GetResponse>(*call).status.ok());
 }
 
 INSTANTIATE_TEST_SUITE_P(Addresses, PortTest, testing::Values("127.0.0.1:0", "[::1]:0"));
