@@ -20,6 +20,7 @@
 #   --nodes 3|5         with `up`: size of a new cluster (default: 3)
 #   --base-port P       with `up`: client ports start at P and peer ports at P+100 (default: 7001)
 #   --backup FILE       with `up`: restore a new cluster from this backup
+#   --tls               with `up`: secure a new cluster with mutual TLS, with certificates in DIR/cluster.certs
 #   --config FILE       with `up` or `roll`: a TOML file with `nodes`, `base-port` and a [decreed] section
 #                       of options that each node uses from its next start
 #   --accept-risk       with `remove`: proceed even if one more node failure would then stop the cluster
@@ -34,6 +35,7 @@ nodes=
 base_port=
 config=
 backup=
+tls=
 accept_risk=()
 words=()
 
@@ -49,6 +51,7 @@ while [ $# -gt 0 ]; do
     --base-port) [ $# -ge 2 ] || fail "--base-port needs a number"; base_port=$2; shift 2 ;;
     --config) [ $# -ge 2 ] || fail "--config needs a file"; config=$2; shift 2 ;;
     --backup) [ $# -ge 2 ] || fail "--backup needs a file"; backup=$2; shift 2 ;;
+    --tls) tls=1; shift ;;
     --accept-risk) accept_risk=(--accept-risk); shift ;;
     -h|--help) usage 0 ;;
     -*) fail "$1 is no option; see cluster.sh --help" ;;
@@ -60,6 +63,7 @@ done
 
 remembered=$data/cluster
 options=$data/decreed.toml
+certs=$(realpath -m -- "$data/cluster.certs")
 remember() {
   mkdir -p "$data"
   echo "$nodes $base_port ${ids[*]}" >"$remembered.new"
@@ -128,6 +132,21 @@ endpoints() {
 }
 decree() { "$bin/decree" --endpoints "$(endpoints)" "$@"; }
 
+# A cluster has TLS if it has certificates. Variables that are meant for another cluster must not reach this one.
+use_certs() {
+  unset DECREE_CACERT DECREE_CERT DECREE_KEY
+  [ -d "$certs" ] || return 0
+  export DECREE_CACERT=$certs/ca.crt DECREE_CERT=$certs/admin.crt DECREE_KEY=$certs/admin.key
+  export DECREED_CACERT=$DECREE_CACERT DECREED_CERT=$DECREE_CERT DECREED_KEY=$DECREE_KEY
+}
+make_certs() {
+  [ -d "$certs" ] || ! has_run ||
+    fail "$data holds a cluster without TLS; \`$(self) wipe\` removes it, or give the new one another --data and --base-port"
+  [ -f "$certs/ca.crt" ] || "$top/deploy/certs.sh" "$certs" init >/dev/null
+  [ -f "$certs/admin.crt" ] || "$top/deploy/certs.sh" "$certs" client admin >/dev/null
+  use_certs
+}
+
 # ---- Processes, by pid and start time: a number that was given to another process is not ours ----
 
 # Nothing for a process that has ended, also if nobody has collected its status yet. While it has further
@@ -180,6 +199,13 @@ launch_node() {
   need_port "$(peer_address "$1")" "$1"
   local arguments=(--data "$data/n$1")
   [ ! -f "$options" ] || arguments+=(--config "$options")
+  if [ -d "$certs" ]; then
+    [ -f "$certs/n$1.crt" ] || "$top/deploy/certs.sh" "$certs" node "n$1" 127.0.0.1 localhost >/dev/null
+    local side
+    for side in client peer; do
+      arguments+=("--$side-cert" "$certs/n$1.crt" "--$side-key" "$certs/n$1.key" "--$side-ca" "$certs/ca.crt")
+    done
+  fi
   setsid "$bin/decreed" serve "${arguments[@]}" >>"$data/n$1.log" 2>&1 </dev/null 9>&- &
   local pid=$!
   disown "$pid"
@@ -300,6 +326,7 @@ roll() {
 tell_clients() {
   echo "For clients:"
   echo "  export DECREE_ENDPOINTS=$(endpoints)"
+  [ ! -d "$certs" ] || printf '  export %s=%q\n' DECREE_CACERT "$DECREE_CACERT" DECREE_CERT "$DECREE_CERT" DECREE_KEY "$DECREE_KEY"
 }
 # A node joins, and is waited for until it has its vote: one more, or that of the node REPLACED.
 join_node() {  # [REPLACED]
@@ -344,8 +371,10 @@ forget_node() {
 [ ${#words[@]} -ge 1 ] || usage 1
 [[ -z $base_port || $base_port =~ ^[1-9][0-9]*$ ]] && [ "${base_port:-7001}" -ge 1 ] && [ "${base_port:-7001}" -le 65400 ] ||
   fail "--base-port is $base_port; allowed is 1 to 65400"
+[ -z "$tls" ] || [ "${words[0]}" = up ] || fail "--tls is an option of \`up\` only"
 [ "${words[0]}" != up ] || mkdir -p "$data"
 case ${words[0]} in status | logs | pid) ;; *) lock ;; esac
+use_certs
 
 case ${words[0]} in
   up)
@@ -355,6 +384,7 @@ case ${words[0]} in
     [ -z "$backup" ] || ! has_run ||
       fail "$data holds a cluster already, and a backup becomes a new one; give that another --data and --base-port"
     remember
+    [ -z "$tls" ] || make_certs
     for n in "${ids[@]}"; do format_node "$n"; done
     for n in "${ids[@]}"; do start_node "$n"; done
     wait_until_well
@@ -387,6 +417,7 @@ case ${words[0]} in
     recall || { rm -f "$data/lock"; rmdir "$data" 2>/dev/null || true; exit 0; }
     for n in "${ids[@]}"; do stop_node "$n"; done
     for n in "${ids[@]}"; do remove_files "$n"; done
+    rm -rf "$data/cluster.certs"
     rm -f "$remembered" "$options" "$data/lock"
     rmdir "$data" 2>/dev/null || true
     ;;

@@ -10,7 +10,7 @@ packages=(
   build-essential cmake ninja-build mold ccache pkg-config
   libgrpc++-dev protobuf-compiler-grpc libprotobuf-dev protobuf-compiler libabsl-dev
   libleveldb-dev libsnappy-dev libgoogle-glog-dev libxxhash-dev libcli11-dev nlohmann-json3-dev
-  libtomlplusplus-dev
+  libtomlplusplus-dev libssl-dev openssl
   libgoogle-perftools-dev
   libgtest-dev libgmock-dev libbenchmark-dev
 )

@@ -16,6 +16,7 @@ add_subdirectory(backup)
 add_subdirectory(loop)
 add_subdirectory(options)
 add_subdirectory(port)
+add_subdirectory(tls)
 
 # ---- The server ----
 

@@ -48,23 +48,27 @@ grpc::ChannelArguments ArgumentsFor(const Pace& pace, Duration connect_timeout) 
   return arguments;
 }
 
-std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address, const grpc::ChannelArguments& arguments) {
-  return grpc::CreateCustomChannel(address, grpc::InsecureChannelCredentials(), arguments);
+std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address, const grpc::ChannelArguments& arguments,
+                                           const Credentials& credentials) {
+  return grpc::CreateCustomChannel(address, credentials != nullptr ? credentials : grpc::InsecureChannelCredentials(),
+                                   arguments);
 }
 
 }  // namespace
 
 Duration ConnectTimeout(Duration wanted) { return std::clamp<Duration>(wanted, Seconds(1), Seconds(10)); }
 
-std::shared_ptr<grpc::Channel> MakeClientChannel(const std::string& address, Duration connect_timeout) {
-  return MakeChannel(address, ArgumentsFor(kClientPace, connect_timeout));
+std::shared_ptr<grpc::Channel> MakeClientChannel(const std::string& address, Duration connect_timeout,
+                                                 const Credentials& credentials) {
+  return MakeChannel(address, ArgumentsFor(kClientPace, connect_timeout), credentials);
 }
 
-std::shared_ptr<grpc::Channel> MakeNodeChannel(const std::string& address, Duration connect_timeout) {
+std::shared_ptr<grpc::Channel> MakeNodeChannel(const std::string& address, Duration connect_timeout,
+                                               const Credentials& credentials) {
   grpc::ChannelArguments arguments = ArgumentsFor(kNodePace, connect_timeout);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
-  return MakeChannel(address, arguments);
+  return MakeChannel(address, arguments, credentials);
 }
 
 void SetServerArguments(grpc::ServerBuilder& builder) {
@@ -72,7 +76,7 @@ void SetServerArguments(grpc::ServerBuilder& builder) {
   builder.AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
   // gRPC's statistics and deadlines for each call: nobody reads the former, and we keep the latter ourselves.
   builder.AddChannelArgument(GRPC_ARG_ENABLE_CHANNELZ, 0);
-  builder.AddChannelArgument(GRPC_ARG_ENABLE_DEADLINE_CHECKS, 0);
+  builder.AddChannelArgument("grpc.enable_deadline_checking", 0);  // Newer versions lack the macro.
   // 0 means no limit: clients may ping as often as they like.
   builder.AddChannelArgument(GRPC_ARG_HTTP2_MAX_PING_STRIKES, 0);
   builder.AddChannelArgument(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);

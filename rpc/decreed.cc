@@ -77,7 +77,9 @@ int Join(const CommandLine& line) {
 int Rebuild(const CommandLine& line) {
   paxos::PosixFileSystem files;
   const auto find_state = [&line](const paxos::LogIdentity& self, const paxos::Configuration& members,
-                                  paxos::Slot slot) { return FindStateOfOthers(self, members, slot, line.endpoints); };
+                                  paxos::Slot slot) {
+    return FindStateOfOthers(self, members, slot, line.endpoints, line.server.command_tls);
+  };
   return End(RebuildStore(line.server, files, find_state));
 }
 
@@ -137,13 +139,14 @@ int Run(const std::vector<std::string>& arguments, const paxos::FeatureLevel& sp
   umask(S_IRWXG | S_IRWXO);
   const StatusOr<std::function<void()>> reopen_log = StartLogging(line.server);
   if (!reopen_log.ok()) return Fail(reopen_log.status());
+  const bool is_serving = line.action == CommandLine::Action::kRun;
+  SetUpGrpc(/*logs_errors=*/is_serving && (line.server.client_tls.has_tls() || line.server.peer_tls.has_tls()));
   if (line.action == CommandLine::Action::kInit) return Init(line);
   if (line.action == CommandLine::Action::kJoin) return Join(line);
   if (line.action == CommandLine::Action::kRebuild) return Rebuild(line);
   if (line.action == CommandLine::Action::kBackup) return Backup(line);
   if (line.action == CommandLine::Action::kRestore) return Restore(line);
   signals.OnServe(*reopen_log);
-  SetUpGrpc();
   return Serve(line.server, signals);
 }
 

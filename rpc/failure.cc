@@ -10,6 +10,9 @@ namespace {
 // When a client that was refused for overload should try again.
 constexpr uint32_t kOverloadRetryMs = 50;
 
+constexpr std::string_view kNoAddressWorks = "failed to connect to all addresses";
+constexpr std::string_view kNotConnected = "Failed to connect to remote host: ";
+
 Failure MakeFailure(grpc::StatusCode code, std::string text, v1::ErrorDetail::Outcome outcome) {
   Failure failure{.code = code, .text = std::move(text), .detail = {}};
   failure.detail.set_outcome(outcome);
@@ -75,10 +78,17 @@ void CutVerdict(std::string& text) {
 }
 
 std::string ReasonOf(const grpc::Status& status) {
-  constexpr std::string_view kNotConnected = "Failed to connect to remote host: ";
   const std::string text = status.error_message();
   const size_t found = text.rfind(kNotConnected);
   return found == std::string::npos ? text : text.substr(found + kNotConnected.size());
+}
+
+std::string HandshakeAdvice(const grpc::Status& status, bool uses_tls) {
+  const std::string text = status.error_message();
+  if (!text.starts_with(kNoAddressWorks) || text.find(kNotConnected) != std::string::npos) return "";
+  if (!uses_tls) return "; if that port requires TLS, give a CA and, if needed, a certificate and key";
+  return "; the TLS handshake failed. Check that the port uses TLS, that each side trusts the CA of the other, that "
+         "no certificate is missing or expired, and that the node's certificate names this host";
 }
 
 grpc::Status ToGrpc(const Status& status) {

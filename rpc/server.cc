@@ -11,6 +11,7 @@
 
 #include <glog/logging.h>
 
+#include "absl/strings/str_join.h"
 #include "paxos/base/end_process.h"
 #include "rpc/channel_arguments.h"
 #include "rpc/deadline.h"
@@ -18,6 +19,7 @@
 #include "rpc/directory/file_system_kind.h"
 #include "rpc/directory/legacy_upgrade.h"
 #include "rpc/peer/address_probe.h"
+#include "rpc/tls/port_tls.h"
 
 namespace decree::rpc {
 namespace {
@@ -59,12 +61,13 @@ Admission::Limits ForwardedLimits(size_t others, size_t command_bytes_max) {
 }
 
 // An election takes two round trips, like a connection, so its timeout shows how long the operator expects them to be.
-PeerLinkOptions LinkOptions(const ServerOptions& options) {
-  return {.patience = ConnectTimeout(2 * options.core.election_timeout_min)};
+PeerLinkOptions LinkOptions(const ServerOptions& options, const PortTls& tls) {
+  return {.patience = ConnectTimeout(2 * options.core.election_timeout_min), .credentials = tls.channel_credentials()};
 }
 
 // This node as the newest configuration has it that the node itself or another member knows.
-paxos::Member FindSelf(const ServerOptions& options, const paxos::SegmentLog& log, paxos::KnownMembers known) {
+paxos::Member FindSelf(const ServerOptions& options, const PeerLinkOptions& links, const paxos::SegmentLog& log,
+                       paxos::KnownMembers known) {
   const paxos::LogIdentity& identity = log.identity();
   if (const auto& kept = log.recovered().members; kept.has_value() && kept->slot > known.slot) known = *kept;
   // One that was removed goes on where it was, until the others can do without it.
@@ -73,12 +76,14 @@ paxos::Member FindSelf(const ServerOptions& options, const paxos::SegmentLog& lo
   CHECK(self != nullptr) << "the directory's configuration does not name its node";
   if (!options.listen_client.empty() && !options.listen_peer.empty()) return *self;
   const PeerIdentity own = MakePeerIdentity(identity, paxos::Life(RandomNumber()), "", options.core.speaks.number);
-  return ProbeOwnAddresses(own, *self, known.configuration, known.slot, LinkOptions(options).patience);
+  return ProbeOwnAddresses(own, *self, known.configuration, known.slot, links.patience, links.credentials);
 }
 
 }  // namespace
 
 struct Server::Recovered {
+  std::unique_ptr<PortTls> client_tls;
+  std::unique_ptr<PortTls> peer_tls;
   paxos::PosixFileSystem files;
   std::unique_ptr<paxos::SegmentLog> log;
   std::unique_ptr<kv::StoreHome> home;
@@ -93,6 +98,8 @@ StatusOr<std::unique_ptr<Server>> Server::Start(const ServerOptions& options, co
   kv::StoreOptions store_options = options.store;
   store_options.open_files_max = files.store;
   auto recovered = std::make_unique<Recovered>();
+  ASSIGN_OR_RETURN(recovered->client_tls, PortTls::Open(PortTls::Kind::kClient, options.client_tls));
+  ASSIGN_OR_RETURN(recovered->peer_tls, PortTls::Open(PortTls::Kind::kPeer, options.peer_tls));
   if (const StatusOr<uint64_t> free = recovered->files.FreeBytes(options.data); free.ok()) {
     Ballast(options.data).Adjust(*free, false);
   }
@@ -105,8 +112,8 @@ StatusOr<std::unique_ptr<Server>> Server::Start(const ServerOptions& options, co
                    kv::StateMachine::Open(*recovered->home, paxos::EncodeOwner(identity), options.memory));
   ASSIGN_OR_RETURN(const paxos::Configuration members,
                    paxos::CurrentConfiguration(*recovered->log, *recovered->machine));
-  const paxos::Member self =
-      FindSelf(options, *recovered->log, {.slot = recovered->machine->applied(), .configuration = members});
+  const paxos::Member self = FindSelf(options, LinkOptions(options, *recovered->peer_tls), *recovered->log,
+                                      {.slot = recovered->machine->applied(), .configuration = members});
   std::unique_ptr<Server> server(
       new Server(options, files, std::move(recovered), self, std::max<size_t>(members.members.size() - 1, 2)));
   RETURN_IF_ERROR(server->TakePorts());
@@ -133,7 +140,9 @@ Server::Server(const ServerOptions& options, const FileShares& files, std::uniqu
                     .purpose = StrCat("this port is for clients; other nodes call ", self.peer_address),
                     .connections = {.all = files.clients, .of_a_client = options.client_connections_max},
                     .message_bytes_max = kClientMessageBytesMax,
-                    .memory_max = kClientMemoryMax}),
+                    .memory_max = kClientMemoryMax,
+                    .tls = recovered_->client_tls->server_credentials(),
+                    .accepts_clear_text = options.client_tls.accepts_clear_text()}),
       peer_port_(loop_, peer_answers_,
                  {.address = options.listen_peer.empty() ? self.peer_address : options.listen_peer,
                   .purpose = StrCat("this port is for other nodes; clients call ", self.client_address),
@@ -141,10 +150,12 @@ Server::Server(const ServerOptions& options, const FileShares& files, std::uniqu
                   .rates = {.per_second = 128, .burst = 1024},
                   .calls = kPeerCalls,
                   .calls_told = kPeerCallsTold,
-                  .message_bytes_max = kMessageBytesMax}),
-      peers_in_(loop_, own_, peer_answers_),
-      peers_out_(loop_, own_, LinkOptions(options)),
-      forwarder_(loop_, own_, LinkOptions(options)),
+                  .message_bytes_max = kMessageBytesMax,
+                  .tls = recovered_->peer_tls->server_credentials(),
+                  .accepts_clear_text = options.peer_tls.accepts_clear_text()}),
+      peers_in_(loop_, own_, peer_answers_, !options.peer_tls.accepts_clear_text()),
+      peers_out_(loop_, own_, LinkOptions(options, *recovered_->peer_tls)),
+      forwarder_(loop_, own_, LinkOptions(options, *recovered_->peer_tls)),
       admission_(loop_, options.AdmissionLimits()),
       forwarded_(loop_, ForwardedLimits(others, options.core.command_bytes_max)),
       background_(loop_),
@@ -182,6 +193,13 @@ Status Server::Bind(Port& port, const std::string& given) {
 Status Server::TakePorts() {
   RETURN_IF_ERROR(Bind(client_port_, options_.listen_client));
   RETURN_IF_ERROR(Bind(peer_port_, options_.listen_peer));
+  std::vector<std::string> exposed;
+  for (const Port* const port : {&client_port_, &peer_port_}) {
+    if (port->IsExposed()) exposed.push_back(port->address());
+  }
+  LOG_IF(WARNING, !exposed.empty()) << "anyone who reaches " << absl::StrJoin(exposed, " or ")
+                                    << " can read and change all keys, because clear text is accepted. See the TLS "
+                                       "options in `decreed serve --help`";
   RETURN_IF_ERROR(client_port_.Serve());
   return peer_port_.Serve();
 }
@@ -253,6 +271,8 @@ void Server::Check() {
   if (!status.ok()) EndProcess(StrCat(std::string(status.message()), ". The process ends"));
   if (const std::string refusal = peers_out_.Refusal(); !refusal.empty()) node_->OnRefused(refusal);
   if (!node_->replica().WhyItMustEnd().empty()) is_stopping_ = true;
+  recovered_->client_tls->Reload(own_.address);
+  recovered_->peer_tls->Reload(own_.address);
   status_->NoteProblems();
   for (const std::string& problem : MoveProblems()) {
     LOG_EVERY_T(WARNING, 600) << problem;
@@ -389,7 +409,8 @@ std::vector<std::string> Server::Problems() const {
   std::vector<std::string> problems = problems_.Recent(loop_.Now());
   for (const auto& others :
        {peers_out_.Problems(), peers_in_.Problems(), client_port_.Problems(), peer_port_.Problems(), scrub_.Problems(),
-        disk_.Problems(), promotion_->Problems(), kv_->Problems(), MoveProblems(), MemoryProblems()}) {
+        disk_.Problems(), promotion_->Problems(), kv_->Problems(), MoveProblems(), MemoryProblems(),
+        recovered_->client_tls->problems(), recovered_->peer_tls->problems()}) {
     problems.insert(problems.end(), others.begin(), others.end());
   }
   if (node_->IsLogHanging()) {

@@ -31,6 +31,7 @@
 #include "rpc/options/checks.h"
 #include "rpc/options/layered_options.h"
 #include "rpc/options/read_option.h"
+#include "rpc/options/tls_flags.h"
 #include "rpc/read_modes.h"
 #include "rpc/version.h"
 
@@ -87,6 +88,7 @@ void AddOptions(CLI::App& app, rpc::LayeredOptions& shared, Arguments& arguments
   shared.Add("endpoints", arguments.target_options.endpoints, "Client addresses of the nodes, separated by commas")
       ->delimiter(',')
       ->check(rpc::Address());
+  rpc::AddClientTlsFlags(shared, arguments.target_options.tls);
   CLI::Option* const load =
       app.add_option("--load", arguments.load,
                      "The workload: put, get, stale-get, swap, modify (read and swap until it succeeds), insert (new "
@@ -172,7 +174,7 @@ Status Complete(Arguments& arguments) {
   for (size_t kind = 0; kind < kKinds; ++kind) {
     target.needs_leader |= workload.shares[kind] > 0 && IsLed(target, static_cast<Kind>(kind));
   }
-  const ClientOptions client{.endpoints = arguments.target_options.endpoints};
+  const ClientOptions client{.endpoints = target.endpoints, .tls = target.tls};
   RETURN_IF_ERROR(client.Validate());
   return arguments.options.Validate();
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "rpc/channel_arguments.h"
+#include "rpc/tls_files.h"
 
 namespace decree::bench {
 namespace {
@@ -17,8 +18,11 @@ gpr_timespec After(Duration wait) {
 }  // namespace
 
 GrpcTarget::GrpcTarget(const TargetOptions& options) : options_(options) {
+  const rpc::Credentials credentials = rpc::MakeChannelCredentials(options_.tls);
   for (const std::string& address : options_.endpoints) {
-    for (size_t i = 0; i < options_.channels; ++i) channels_.push_back(rpc::MakeClientChannel(address));
+    for (size_t i = 0; i < options_.channels; ++i) {
+      channels_.push_back(rpc::MakeClientChannel(address, rpc::ConnectTimeout(), credentials));
+    }
   }
 }
 
@@ -36,7 +40,8 @@ Status GrpcTarget::Connect(Duration timeout) {
   for (size_t i = 0; i < channels_.size(); ++i) {
     if (channels_[i]->WaitForConnected(After(deadline - clock_.Now()))) continue;
     return absl::UnavailableError(StrCat("no connection to ", options_.endpoints[i / options_.channels], " within ",
-                                         ToMilliseconds(timeout), " ms"));
+                                         ToMilliseconds(timeout),
+                                         " ms; `decree health` with the same options gives the cause"));
   }
   return OkStatus();
 }

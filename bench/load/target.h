@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "bench/load/workload.h"
+#include "decree/tls_options.h"
 #include "paxos/base/status.h"
 #include "paxos/base/time.h"
 
@@ -54,6 +55,7 @@ struct TargetOptions {
   std::string read_at{};
   bool unary = false;     // Decree only: a call for each request instead of pipelines
   bool unpacked = false;  // Decree only: a message for each key of a range
+  TlsOptions tls{};
 };
 
 class Target {

@@ -25,6 +25,7 @@
 #include "rpc/options/checks.h"
 #include "rpc/options/help_format.h"
 #include "rpc/options/layered_options.h"
+#include "rpc/options/tls_flags.h"
 #include "rpc/version.h"
 
 namespace decree::rpc::cli {
@@ -83,6 +84,7 @@ int Main(int argc, char** argv) {
          "The node to try first for a read; default: the leader if the read mode needs it, otherwise each node in turn")
       ->check(OneOf({"nearest", "leader", "spread"}));
   all.AddFlag("json", arguments.output.json, "Print results and errors as JSON lines");
+  AddClientTlsFlags(all, arguments.tls);
   AddKeyCommands(app, arguments);
   GroupNewCommands(app, "Key commands");
   AddFileCommands(app, arguments);
@@ -102,6 +104,7 @@ int Main(int argc, char** argv) {
 
   ClientOptions options;
   options.endpoints = arguments.endpoints;
+  options.tls = arguments.tls;
   options.timeout =
       app.count("--timeout") > 0 ? arguments.timeout : arguments.usual_timeout.value_or(arguments.timeout);
   options.prefer = PreferenceNamed(arguments.prefer);

@@ -1,12 +1,14 @@
 #include "decree/options.h"
 
 #include <cmath>
+#include <cstdlib>
 #include <set>
 
 #include "paxos/base/status.h"
 #include "paxos/base/time.h"
 #include "rpc/host_port.h"
 #include "rpc/read_token.h"
+#include "rpc/tls_files.h"
 
 namespace decree {
 namespace {
@@ -67,6 +69,7 @@ Status CheckRead(const ReadOptions& read) {
 
 Status CheckOptions(const ClientOptions& options) {
   RETURN_IF_ERROR(CheckEndpoints(options.endpoints));
+  RETURN_IF_ERROR(rpc::CheckTlsFiles(options.tls));
   RETURN_IF_ERROR(CheckPositive("timeout", options.timeout));
   RETURN_IF_ERROR(CheckPositive("attempt_timeout", options.attempt_timeout));
   RETURN_IF_ERROR(CheckUpToAnHour("outcome_time", options.outcome_time));
@@ -85,6 +88,14 @@ Status CheckOptions(const ClientOptions& options) {
 }
 
 }  // namespace
+
+TlsOptions TlsOptions::FromEnvironment() {
+  const auto variable = [](const char* name) {
+    const char* const value = std::getenv(name);
+    return std::string(value != nullptr ? value : "");
+  };
+  return {.cacert = variable("DECREE_CACERT"), .cert = variable("DECREE_CERT"), .key = variable("DECREE_KEY")};
+}
 
 CallStatus ClientOptions::Validate() const { return CallStatus(CheckOptions(*this)); }
 

@@ -43,16 +43,19 @@ StatusOr<uint64_t> DrawIncarnation(const std::string& data, paxos::FileSystem& f
   return incarnation;
 }
 
-StatusOr<v1::ChangeMembersResponse> AskForPlace(const JoinOptions& join, uint64_t incarnation, uint32_t speaks) {
-  ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                   Client::Create({.endpoints = join.endpoints, .timeout = kPatience, .sessions = false}));
+StatusOr<v1::ChangeMembersResponse> AskForPlace(const ServerOptions& server, const JoinOptions& join,
+                                                uint64_t incarnation) {
+  ASSIGN_OR_RETURN(
+      const std::unique_ptr<Client> client,
+      Client::Create(
+          {.endpoints = join.endpoints, .timeout = kPatience, .sessions = false, .tls = server.command_tls}));
   v1::ChangeMembersRequest request;
   v1::ChangeMembersRequest::Add& add = *request.mutable_add();
   add.set_incarnation(incarnation);
   add.set_peer_address(join.peer_address);
   add.set_client_address(join.client_address);
   add.set_replaces(join.replaces);
-  add.set_speaks(speaks);
+  add.set_speaks(server.core.speaks.number);
   for (;;) {
     StatusOr<v1::ChangeMembersResponse> response = client->ChangeMembers(request);
     const bool may_pass = absl::IsUnavailable(response.status()) || absl::IsDeadlineExceeded(response.status());
@@ -91,7 +94,7 @@ StatusOr<std::string> JoinCluster(const ServerOptions& server, const JoinOptions
   const std::string& data = server.data;
   ASSIGN_OR_RETURN(const std::unique_ptr<paxos::FileLock> lock, BeginJoining(data, files));
   ASSIGN_OR_RETURN(const uint64_t incarnation, DrawIncarnation(data, files));
-  ASSIGN_OR_RETURN(const v1::ChangeMembersResponse place, AskForPlace(join, incarnation, server.core.speaks.number));
+  ASSIGN_OR_RETURN(const v1::ChangeMembersResponse place, AskForPlace(server, join, incarnation));
   ASSIGN_OR_RETURN(const paxos::LogIdentity identity, MakeIdentity(place, incarnation, join.replaces));
   RETURN_IF_ERROR(CheckAddresses(identity, join));
   RETURN_IF_ERROR(server.core.ValidateWith(*identity.joined));

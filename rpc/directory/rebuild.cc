@@ -53,11 +53,12 @@ std::string WhyNoSource(const v1::NodeStatusResponse& status, const paxos::LogId
 }
 
 Status FindStateOfOthers(const paxos::LogIdentity& self, const paxos::Configuration& members, paxos::Slot slot,
-                         const std::vector<std::string>& endpoints) {
+                         const std::vector<std::string>& endpoints, const TlsOptions& tls) {
   std::string answers;
   for (const std::string& endpoint : endpoints.empty() ? KnownEndpoints(self, members) : endpoints) {
-    ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                     Client::Create({.endpoints = {endpoint}, .timeout = kAnswerWithin, .sessions = false}));
+    ASSIGN_OR_RETURN(
+        const std::unique_ptr<Client> client,
+        Client::Create({.endpoints = {endpoint}, .timeout = kAnswerWithin, .sessions = false, .tls = tls}));
     const StatusOr<v1::NodeStatusResponse> status = client->NodeStatus(0);
     const std::string reason = status.ok() ? WhyNoSource(*status, self, slot) : std::string(status.status().message());
     if (reason.empty()) return OkStatus();

@@ -22,7 +22,7 @@ using FindState =
 std::string WhyNoSource(const v1::NodeStatusResponse& status, const paxos::LogIdentity& self, paxos::Slot slot);
 // Asks the members that run. `endpoints`: where they are; if empty, their addresses in `members`.
 Status FindStateOfOthers(const paxos::LogIdentity& self, const paxos::Configuration& members, paxos::Slot slot,
-                         const std::vector<std::string>& endpoints);
+                         const std::vector<std::string>& endpoints, const TlsOptions& tls = {});
 
 // Text for the operator, on success. kFailedPrecondition if the log must not be trusted either, or nobody has the
 // state: `find_state` is asked where the log alone would not do.

@@ -4,11 +4,22 @@
 #include <glog/logging.h>
 #include <grpc/support/log.h>
 
-namespace decree::rpc {
+#include "rpc/printable.h"
 
-void SetUpGrpc() {
-  // Whatever an operator needs to know also comes back as an error.
-  gpr_set_log_function([](gpr_log_func_args* remark) { VLOG(1) << "grpc: " << remark->message; });
+namespace decree::rpc {
+namespace {
+
+void LogVerbosely(gpr_log_func_args* remark) { VLOG(1) << "grpc: " << remark->message; }
+
+void LogErrors(gpr_log_func_args* remark) {
+  if (remark->severity != GPR_LOG_SEVERITY_ERROR) return LogVerbosely(remark);
+  LOG_EVERY_T(WARNING, 10) << "grpc: " << Printable(remark->message, kTextBytesMax);
+}
+
+}  // namespace
+
+void SetUpGrpc(bool logs_errors) {
+  gpr_set_log_function(logs_errors ? LogErrors : LogVerbosely);
   // Debian builds Abseil in debug mode, in which each lock is checked against a graph of all locks.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
 }

@@ -2,8 +2,10 @@
 
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include <glog/logging.h>
+#include <grpc/grpc_security_constants.h>
 #include <grpcpp/impl/codegen/proto_utils.h>
 
 #include "rpc/loop/request_bytes.h"
@@ -63,6 +65,13 @@ void ServerCall::SetConnection(std::shared_ptr<Callers::Connection> connection) 
 
 void ServerCall::SetBusy(bool is_busy) {
   is_busy ? connection_->OnBusy(state_) : connection_->OnIdle(state_, loop_.RoughlyNow());
+}
+
+std::string ServerCall::CallerCertificate() const {
+  const std::shared_ptr<const grpc::AuthContext> auth = context_.auth_context();
+  if (auth == nullptr) return "";
+  const std::vector<grpc::string_ref> found = auth->FindPropertyValues(GRPC_X509_PEM_CERT_PROPERTY_NAME);
+  return found.empty() ? "" : std::string(found.front().data(), found.front().size());
 }
 
 Duration ServerCall::TimeLeft(Duration fallback) const {

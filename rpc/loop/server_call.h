@@ -62,6 +62,8 @@ class ServerCall {
   const std::shared_ptr<Callers::Connection>& connection() const { return connection_; }
   // The caller's address and port, as gRPC names them.
   std::string caller() const { return context_.peer(); }
+  // The caller's verified certificate as PEM; empty if it has none.
+  std::string CallerCertificate() const;
 
   // Sets the handler, which owns this object, and keeps it alive until the call is gone. Call it before any of the
   // following.

@@ -5,6 +5,7 @@ add_library(decree_options STATIC
   help_format.cc
   layered_options.cc
   read_option.cc
+  tls_flags.cc
   toml_file.cc
   units.cc
 )

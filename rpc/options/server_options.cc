@@ -17,6 +17,7 @@
 #include "rpc/options/checks.h"
 #include "rpc/options/help_format.h"
 #include "rpc/options/layered_options.h"
+#include "rpc/options/tls_flags.h"
 #include "rpc/options/units.h"
 #include "rpc/version.h"
 
@@ -35,6 +36,8 @@ constexpr size_t kClusterNameBytesMax = 255;
 constexpr size_t kCommandBytesMax = 2 * kv::kValueBytesMax + kv::kKeyBytesMax + kCommandOverheadBytes;
 static_assert(kCommandBytesMax + kMessageOverheadBytes <= kMessageBytesMax);
 static_assert(kBatchBytesLimit + kMessageOverheadBytes <= kMessageBytesMax);
+
+constexpr char kCommandTlsOptions[] = "TLS options of join and rebuild";
 
 constexpr char kFooter[] =
     "Each option can also be set in the environment, as in DECREED_HEARTBEAT=100ms, or in the --config\n"
@@ -55,6 +58,10 @@ void AddIdentityOptions(LayeredOptions& all, ServerOptions& options) {
   all.Add("listen-peer", options.listen_peer,
           "Address to listen on for other nodes; default: this member's peer address")
       ->check(Address());
+  all.BeginGroup("TLS options");
+  AddNodeTlsFlags(all, options.client_tls, options.peer_tls);
+  all.BeginGroup(kCommandTlsOptions);
+  AddClientTlsFlags(all, options.command_tls);
 }
 
 void AddProtocolOptions(LayeredOptions& all, ServerOptions& options) {
@@ -259,7 +266,7 @@ CLI::App* AddJoin(CLI::App& app, JoinOptions& options) {
   join->fallthrough();
   join->footer(
       "The command is safe to repeat until it succeeds. Then run `decreed serve`: the node starts as a learner\n"
-      "and becomes a voting member once it has caught up.\n\n"
+      "and becomes a voting member once it has caught up. For a cluster with TLS, add --cacert, --cert and --key.\n\n"
       "Examples:\n"
       "  decreed join --data /var/lib/decree --endpoints 10.0.0.1:7001,10.0.0.2:7001 \\\n"
       "    --peer-address 10.0.0.4:7101 --client-address 10.0.0.4:7001\n"
@@ -294,7 +301,7 @@ CLI::App* AddRebuild(CLI::App& app, std::vector<std::string>& endpoints) {
       ->check(Address());
   rebuild->footer(
       "At its next start the node replays its log. If the log was trimmed, the node downloads a snapshot instead,\n"
-      "and another member must be running before you run this command.\n\n"
+      "and another member must be running before you run this command. With TLS, add --cacert, --cert and --key.\n\n"
       "Example:\n"
       "  decreed rebuild --data /var/lib/decree");
   return rebuild;
@@ -379,6 +386,7 @@ Status ServerOptions::Validate() const {
                  " is too small for the store to reclaim space; allowed is ", FormatBytes(kStoreQuotaBytesMin),
                  " or more, or 0 for no quota");
   }
+  RETURN_IF_ERROR(CheckNodeTlsFlags(client_tls, peer_tls));
   return core.Validate();
 }
 

@@ -18,6 +18,7 @@
 #include "paxos/log/segment_log.h"
 #include "rpc/history_limits.h"
 #include "rpc/loop/admission.h"
+#include "rpc/tls/tls_settings.h"
 
 namespace decree::rpc {
 
@@ -36,6 +37,9 @@ struct ServerOptions {
   // If empty, the addresses in the replicated configuration are used.
   std::string listen_client;
   std::string listen_peer;
+  TlsSettings client_tls;
+  TlsSettings peer_tls;
+  TlsOptions command_tls;  // with which `join` and `rebuild` connect to the cluster
 
   paxos::Options core = CoreDefaults();
   paxos::LogOptions log;

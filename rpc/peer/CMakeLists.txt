@@ -14,4 +14,4 @@ add_library(decree_rpc_peer STATIC
 )
 add_library(decree::rpc_peer ALIAS decree_rpc_peer)
 target_link_libraries(decree_rpc_peer
-  PUBLIC decree::host_port decree::rpc_loop decree::paxos_node decree_proto)
+  PUBLIC decree::host_port decree::rpc_loop decree::rpc_tls decree::paxos_node decree_proto)

@@ -24,13 +24,15 @@ constexpr Duration kOtherRepliesWithin = Milliseconds(100);
 // One call that sends a greeting and reads the reply. The tag of each of its operations is the object itself.
 class Greeting {
  public:
-  Greeting(const PeerIdentity& own, const paxos::Member& peer, Duration timeout, grpc::CompletionQueue& queue)
+  Greeting(const PeerIdentity& own, const paxos::Member& peer, Duration timeout, const Credentials& credentials,
+           grpc::CompletionQueue& queue)
       : peer_(peer.id) {
     *frame_.mutable_hello() = MakeHello(own, peer.id, v1::STREAM_KIND_FORWARD);
     // Otherwise the peer would connect to an address that may be outdated.
     frame_.mutable_hello()->clear_address();
     context_.set_deadline(DeadlineIn(timeout));
-    grpc::TemplatedGenericStub<v1::PeerFrame, v1::PeerReply> stub(MakeNodeChannel(peer.peer_address, timeout));
+    grpc::TemplatedGenericStub<v1::PeerFrame, v1::PeerReply> stub(
+        MakeNodeChannel(peer.peer_address, timeout, credentials));
     stream_ = stub.PrepareCall(&context_, kExchangeMethod, &queue);
     stream_->StartCall(this);
   }
@@ -100,11 +102,11 @@ void AddCallerAddresses(const paxos::Replica& replica, v1::PeerHello& reply) {
 }
 
 paxos::Member ProbeOwnAddresses(const PeerIdentity& own, paxos::Member self, const paxos::Configuration& members,
-                                paxos::Slot known_at, Duration timeout) {
+                                paxos::Slot known_at, Duration timeout, const Credentials& credentials) {
   grpc::CompletionQueue queue;
   std::list<Greeting> greetings;
   for (const paxos::Member& member : members.members) {
-    if (member.id != self.id) greetings.emplace_back(own, member, timeout, queue);
+    if (member.id != self.id) greetings.emplace_back(own, member, timeout, credentials, queue);
   }
   AwaitReplies(greetings, queue);
   for (const Greeting& greeting : greetings) {

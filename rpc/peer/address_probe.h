@@ -8,6 +8,7 @@
 #include "paxos/base/time.h"
 #include "paxos/core/protocol/membership.h"
 #include "paxos/core/replica.h"
+#include "rpc/channel_arguments.h"
 #include "rpc/peer/peer_hello.h"
 
 namespace decree::rpc {
@@ -18,6 +19,6 @@ void AddCallerAddresses(const paxos::Replica& replica, v1::PeerHello& reply);
 // Returns `self` with the addresses that the most advanced member reports, or unchanged if no member that responds is
 // past `known_at`, the slot after which `members` was in force. Blocks for at most `timeout`.
 paxos::Member ProbeOwnAddresses(const PeerIdentity& own, paxos::Member self, const paxos::Configuration& members,
-                                paxos::Slot known_at, Duration timeout);
+                                paxos::Slot known_at, Duration timeout, const Credentials& credentials);
 
 }  // namespace decree::rpc

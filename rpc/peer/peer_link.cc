@@ -99,7 +99,8 @@ void PeerLink::ChooseAddress() {
   const std::string& next = is_first ? addresses_.front() : *std::next(last);
   if (next == address_) return;
   address_ = next;
-  channel_.emplace(address_, [this] { return MakeNodeChannel(address_, ConnectTimeout(options_.patience)); });
+  channel_.emplace(
+      address_, [this] { return MakeNodeChannel(address_, ConnectTimeout(options_.patience), options_.credentials); });
 }
 
 void PeerLink::Start() {
@@ -220,8 +221,9 @@ void PeerLink::OnFinished(bool) {
 }
 
 void PeerLink::LogEnd(const grpc::Status& status) {
-  const std::string why =
-      status.error_message().empty() ? "the peer has closed it" : Printable(ReasonOf(status), kTextBytesMax);
+  const std::string why = status.error_message().empty() ? "the peer has closed it"
+                                                         : Printable(ReasonOf(status), kTextBytesMax) +
+                                                               HandshakeAdvice(status, options_.credentials != nullptr);
   const bool warns = !MayPass(status) || loop_.Now() - lost_at_ >= options_.warn_after;
   // Log repeated failures of the same kind once, and once more if they persist.
   std::string& last = reasons_[address_];

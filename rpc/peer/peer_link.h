@@ -25,6 +25,7 @@
 #include "decree/v1/peer.pb.h"
 #include "paxos/core/protocol/membership.h"
 #include "paxos/core/replica.h"
+#include "rpc/channel_arguments.h"
 #include "rpc/loop/event_loop.h"
 #include "rpc/peer/peer_hello.h"
 #include "rpc/renewing_channel.h"
@@ -43,6 +44,7 @@ struct PeerLinkOptions {
   size_t frame_bytes_max = 4 << 20;
   // Log a warning if the stream is down for longer. A restart takes less.
   Duration warn_after = Seconds(10);
+  Credentials credentials = nullptr;
 };
 
 // Callbacks, which run in the loop. Without them the peer may send nothing.

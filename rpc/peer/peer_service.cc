@@ -11,6 +11,7 @@
 #include "rpc/peer/address_probe.h"
 #include "rpc/peer/codec.h"
 #include "rpc/printable.h"
+#include "rpc/tls/x509.h"
 
 namespace decree::rpc {
 namespace {
@@ -107,6 +108,7 @@ class PeerService::Stream final : public ServerCall::Handler, public std::enable
     if (!frame_.has_hello()) return absl::InvalidArgumentError("the first frame is no greeting");
     const v1::PeerHello& hello = frame_.hello();
     life_ = hello.life();
+    RETURN_IF_ERROR(owner_.Authenticate(hello, call_->CallerCertificate()));
     RETURN_IF_ERROR(owner_.LetIn(hello));
     from_ = paxos::NodeId(hello.from());
     incarnation_ = paxos::Incarnation(hello.incarnation());
@@ -247,6 +249,17 @@ void PeerService::ReadOn() {
 
 void PeerService::Receive(std::unique_ptr<ServerCall> call) {
   (*streams_.insert(std::make_shared<Stream>(*this, std::move(call))).first)->Begin();
+}
+
+Status PeerService::Authenticate(const v1::PeerHello& hello, const std::string& certificate) const {
+  if (certificate.empty() && !requires_certificate_) return OkStatus();
+  // A node that this one has not heard of may have joined since, and only its own word says where it is.
+  const paxos::Member* const member = replica_->configuration().Find(paxos::NodeId(hello.from()));
+  const std::string& address = member != nullptr ? member->peer_address : hello.address();
+  if (IdentifiesServerAt(certificate, address)) return OkStatus();
+  return absl::UnauthenticatedError(StrCat("a caller claims to be n", hello.from(),
+                                           ", but its certificate is not a node's certificate for the host of ",
+                                           Printable(address, kNameBytesMax), "; check its --peer-cert"));
 }
 
 Status PeerService::LetIn(const v1::PeerHello& hello) {

@@ -38,8 +38,10 @@ class PeerService {
   using OnMessage = std::function<void(const paxos::Envelope&)>;
   using OnForward = std::function<void(ForwardedCall)>;
 
-  // `loop`, `own` and `answers` must outlive the service.
-  PeerService(EventLoop& loop, const PeerIdentity& own, Budget& answers) : loop_(loop), own_(own), answers_(answers) {}
+  // `loop`, `own` and `answers` must outlive the service. A caller's certificate, if it has one, must name the member
+  // that it claims to be.
+  PeerService(EventLoop& loop, const PeerIdentity& own, Budget& answers, bool requires_certificate = false)
+      : loop_(loop), own_(own), answers_(answers), requires_certificate_(requires_certificate) {}
   ~PeerService();
 
   // Serves the streams that arrive at the port with these methods. `replica` provides the configuration. `on_caller` is
@@ -61,6 +63,7 @@ class PeerService {
  private:
   // Whether the peer that greets is to be accepted.
   Status LetIn(const v1::PeerHello& hello);
+  Status Authenticate(const v1::PeerHello& hello, const std::string& certificate) const;
   // It has a stream to this node.
   bool IsCalling(paxos::NodeId node) const;
   // Makes `stream` the current one of its peer and kind.
@@ -73,6 +76,7 @@ class PeerService {
   EventLoop& loop_;
   const PeerIdentity& own_;
   Budget& answers_;
+  const bool requires_certificate_;
   const paxos::Replica* replica_ = nullptr;
   OnMessage on_message_;
   OnForward on_forward_;

@@ -8,6 +8,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <chrono>
@@ -78,6 +79,14 @@ uint16_t PortOf(const sockaddr_storage& address) {
                                              : reinterpret_cast<const sockaddr_in&>(address).sin_port);
 }
 
+bool IsBoundToLoopback(int socket) {
+  sockaddr_storage bound{};
+  socklen_t size = sizeof(bound);
+  getsockname(socket, reinterpret_cast<sockaddr*>(&bound), &size);
+  if (bound.ss_family == AF_INET6) return IN6_IS_ADDR_LOOPBACK(&reinterpret_cast<sockaddr_in6&>(bound).sin6_addr);
+  return ntohl(reinterpret_cast<sockaddr_in&>(bound).sin_addr.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
+}
+
 // Whether the failure concerns only this connection, which was closed before it was accepted.
 bool IsOfCaller(int error) {
   return error == ECONNABORTED || error == EPROTO || error == EPERM || error == ENETDOWN || error == EHOSTUNREACH ||
@@ -120,6 +129,13 @@ Status Listener::Bind(const std::string& address) {
   getsockname(sockets_.front(), reinterpret_cast<sockaddr*>(&bound), &size);
   port_ = PortOf(bound);
   return OkStatus();
+}
+
+bool Listener::IsLoopback() const { return std::ranges::all_of(sockets_, IsBoundToLoopback); }
+
+void Listener::AwaitFirstBytes(Duration limit) {
+  const auto seconds = static_cast<int>(limit / Seconds(1));
+  for (const int socket : sockets_) setsockopt(socket, IPPROTO_TCP, TCP_DEFER_ACCEPT, &seconds, sizeof(seconds));
 }
 
 void Listener::Open(Actions actions) {

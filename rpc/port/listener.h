@@ -48,6 +48,10 @@ class Listener final : private Event {
   Status Bind(const std::string& address);
   // The port that was bound, chosen by the system if `Bind` was asked for port 0.
   uint16_t port() const { return port_; }
+  // Whether only this machine can connect.
+  bool IsLoopback() const;
+  // Makes the kernel hold each new connection back until its first bytes arrive, or for about this long.
+  void AwaitFirstBytes(Duration limit);
   // Begins to accept connections.
   void Open(Actions actions);
   // Stops accepting, and lets the address go. The loop must still see the listener's last event.

@@ -1,5 +1,6 @@
 #include "rpc/port/port.h"
 
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <functional>
@@ -18,8 +19,10 @@
 namespace decree::rpc {
 namespace {
 
-// How long a new connection may take for HTTP/2's handshake.
+// How long a new connection may take for the handshakes of TLS and HTTP/2.
 constexpr int kHandshakeMs = 10'000;
+// The first byte of a ClientHello (RFC 8446, section 5.1).
+constexpr char kTlsHandshakeRecord = 22;
 
 // How much of a message a client may send before the node reads it. A thousand messages may be waiting, but pipelines
 // are slower with a smaller window. This is HTTP/2's default, so clients that ignore the settings keep to it too.
@@ -67,6 +70,12 @@ Port::~Port() {
   while (own_queue_->Next(&tag, &ok)) continue;
 }
 
+Status Port::Bind() {
+  RETURN_IF_ERROR(listener_.Bind(options_.address));
+  if (options_.tls != nullptr) listener_.AwaitFirstBytes(Milliseconds(kHandshakeMs));
+  return OkStatus();
+}
+
 Status Port::Serve() {
   grpc::ServerBuilder builder;
   SetServerArguments(builder);
@@ -87,8 +96,13 @@ Status Port::Serve() {
     builder.AddChannelArgument(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, kWindowBytes);
   }
   builder.SetResourceQuota(quota);
-  acceptor_ = builder.experimental().AddExternalConnectionAcceptor(
-      grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD, grpc::InsecureServerCredentials());
+  constexpr auto kFromFd = grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD;
+  if (options_.accepts_clear_text) {
+    clear_text_acceptor_ =
+        builder.experimental().AddExternalConnectionAcceptor(kFromFd, grpc::InsecureServerCredentials());
+  }
+  if (options_.tls != nullptr)
+    tls_acceptor_ = builder.experimental().AddExternalConnectionAcceptor(kFromFd, options_.tls);
   builder.RegisterAsyncGenericService(&calls_.service());
   // gRPC insists on a queue of the server's own, which receives no events.
   own_queue_ = builder.AddCompletionQueue();
@@ -135,15 +149,31 @@ void Port::OnCaller(const Listener::Caller& caller) {
   }
   using Verdict = Connections::Verdict;
   const std::string client = ClientOf(caller.address);
+  Acceptor* const acceptor = ChooseAcceptor(caller.fd);
+  if (acceptor == nullptr) {
+    // Not a problem in the status, because any stranger could then make the node look degraded.
+    LOG_EVERY_T(WARNING, 10) << "rejected a clear-text connection at a TLS port: from=" << client
+                             << " port=" << options_.address;
+    close(caller.fd);
+    return;
+  }
   const Verdict verdict = connections_.Admit(caller.fd, caller.address, client, loop_.Now());
   if (verdict != Verdict::kAdmitted) NoteFull(verdict == Verdict::kRefused);
   if (verdict == Verdict::kRefused) {
     close(caller.fd);
     return;
   }
-  grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters connection;
+  Acceptor::NewConnectionParameters connection;
   connection.fd = caller.fd;
-  acceptor_->HandleNewConnection(&connection);
+  acceptor->HandleNewConnection(&connection);
+}
+
+Port::Acceptor* Port::ChooseAcceptor(int fd) const {
+  if (tls_acceptor_ == nullptr) return clear_text_acceptor_.get();
+  // A caller that is still silent goes to TLS, whose handshake has a deadline.
+  char first = kTlsHandshakeRecord;
+  recv(fd, &first, 1, MSG_PEEK | MSG_DONTWAIT);
+  return (first == kTlsHandshakeRecord ? tls_acceptor_ : clear_text_acceptor_).get();
 }
 
 void Port::NoteFull(bool is_refused) {

@@ -41,6 +41,9 @@ class Port {
     size_t message_bytes_max = 0;
     // How many bytes gRPC may use for calls and connections before it cancels some; 0 means no limit.
     size_t memory_max = 0;
+    // Null if the port has no TLS.
+    std::shared_ptr<grpc::ServerCredentials> tls = nullptr;
+    bool accepts_clear_text = true;
   };
 
   // `answers` provides room for the answers to unary calls. It must outlive all calls, and so must this object.
@@ -49,7 +52,7 @@ class Port {
   ~Port();
 
   // Binds the address. Errors say what is wrong.
-  Status Bind() { return listener_.Bind(options_.address); }
+  Status Bind();
   // Starts gRPC's server.
   Status Serve();
   // The methods that this port serves. Add them before `Open`.
@@ -65,6 +68,8 @@ class Port {
   void Shutdown(gpr_timespec deadline = gpr_now(GPR_CLOCK_MONOTONIC)) {
     if (server_ != nullptr) server_->Shutdown(deadline);
   }
+  // Whether other machines can connect without TLS.
+  bool IsExposed() const { return options_.accepts_clear_text && !listener_.IsLoopback(); }
   bool is_serving() const { return server_ != nullptr; }
   const std::string& address() const { return options_.address; }
   // The port's number, chosen by the system if the address has port 0.
@@ -86,7 +91,11 @@ class Port {
   std::vector<std::string> Problems() const { return problems_.Recent(loop_.Now()); }
 
  private:
+  using Acceptor = grpc::experimental::ExternalConnectionAcceptor;
+
   void OnCaller(const Listener::Caller& caller);
+  // By the connection's first byte. Null if it is clear text, and the port does not accept that.
+  Acceptor* ChooseAcceptor(int fd) const;
   void NoteFull(bool is_refused);
   void Note(const std::string& problem);
 
@@ -99,7 +108,8 @@ class Port {
   Callers callers_;
   Calls calls_;
   RecentProblems problems_;
-  std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor_;
+  std::unique_ptr<Acceptor> clear_text_acceptor_;
+  std::unique_ptr<Acceptor> tls_acceptor_;
   std::unique_ptr<grpc::ServerCompletionQueue> own_queue_;
   std::unique_ptr<grpc::Server> server_;
   bool is_open_ = false;

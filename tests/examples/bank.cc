@@ -47,7 +47,8 @@ int Fail(const Why& why) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  const auto created = decree::Client::Create({.endpoints = {argv + 1, argv + argc}});
+  const auto created =
+      decree::Client::Create({.endpoints = {argv + 1, argv + argc}, .tls = decree::TlsOptions::FromEnvironment()});
   if (!created.ok()) return Fail(created.status());
   decree::Client& client = **created;
   if (const decree::CallStatus opened = Open(client); !opened.ok()) return Fail(opened);

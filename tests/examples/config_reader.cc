@@ -15,8 +15,10 @@
 using namespace std::chrono_literals;
 
 int main(int argc, char** argv) {
-  const auto client = decree::Client::Create(
-      {.endpoints = {argv + 1, argv + argc}, .read = decree::ReadOptions::Stale(), .prefer = decree::Prefer::kNearest});
+  const auto client = decree::Client::Create({.endpoints = {argv + 1, argv + argc},
+                                              .read = decree::ReadOptions::Stale(),
+                                              .prefer = decree::Prefer::kNearest,
+                                              .tls = decree::TlsOptions::FromEnvironment()});
   if (!client.ok()) {
     std::cerr << client.status() << '\n';
     return 2;

@@ -44,7 +44,8 @@ decree::Result<int64_t> NextNumber(decree::Client& client, const std::string& na
 }  // namespace
 
 int main(int argc, char** argv) {
-  const auto client = decree::Client::Create({.endpoints = {argv + 1, argv + argc}});
+  const auto client =
+      decree::Client::Create({.endpoints = {argv + 1, argv + argc}, .tls = decree::TlsOptions::FromEnvironment()});
   if (!client.ok()) {
     std::cerr << client.status() << '\n';
     return 2;

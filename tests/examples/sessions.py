@@ -7,9 +7,11 @@ puts a key, and then counts it up by COUNT gets and swaps. README.md says how to
 """
 
 import itertools
+import os
 import random
 import sys
 import time
+from pathlib import Path
 
 import grpc
 from decree.v1 import kv_pb2, kv_pb2_grpc
@@ -26,12 +28,21 @@ def detail_of(error):
     return kv_pb2.ErrorDetail.FromString(trailer)
 
 
+def open_channel(endpoint):
+    """Uses TLS if DECREE_CACERT is set, like the `decree` command."""
+    options = [("grpc.enable_http_proxy", 0), ("grpc.max_reconnect_backoff_ms", 500)]
+    files = [os.environ.get(f"DECREE_{name}") for name in ("CACERT", "KEY", "CERT")]
+    if not files[0]:
+        return grpc.insecure_channel(endpoint, options)
+    credentials = grpc.ssl_channel_credentials(*(Path(file).read_bytes() if file else None for file in files))
+    return grpc.secure_channel(endpoint, credentials, options)
+
+
 class Client:
     """For one thread. A session expires after ten minutes without a write; make a new client then."""
 
     def __init__(self, endpoints, timeout=20):
-        options = [("grpc.enable_http_proxy", 0), ("grpc.max_reconnect_backoff_ms", 500)]
-        self.nodes = itertools.cycle([kv_pb2_grpc.KVStub(grpc.insecure_channel(at, options)) for at in endpoints])
+        self.nodes = itertools.cycle([kv_pb2_grpc.KVStub(open_channel(at)) for at in endpoints])
         self.node = next(self.nodes)  # Any node takes any request.
         self.timeout = timeout
         self.number = 0

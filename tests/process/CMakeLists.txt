@@ -55,10 +55,10 @@ add_dependencies(cluster_test decreed next_decreed moved_wall_clock slow_sync)
 set(hostile_tests Hostile* *UnreadCallsTest.* *UntakenCallsTest.* *FloodTest.* *SmallFramesTest.*)
 set(long_tests
   BoundsTest.AStoppedFollower* CompactionTest.GoesOnAfterARestart ConnectionsTest.*Greet* ConnectionsTest.ThatSay*
-  ConnectionsTest.ThatCome* HandOverTest.AnIdle* LibraryTest.AStopped* MembersTest.EachNodeIsReplaced OverloadTest.Bytes*
+  ConnectionsTest.ThatCome* HandOverTest.AnIdle* LibraryTest.AStopped* MembersTest.EachNodeIsReplaced
   *RollTest.*/5 SlowDiskTest.* UpgradeTest.GoesForwardAndBack)
 # Long tests that saturate a link, a disk or the processors, and so need the machine to themselves.
-set(saturating_tests *CatchUpTest.* LineTest.* PausedStreamTest.* SlowLinkTest.* SurgeTest.*)
+set(saturating_tests *CatchUpTest.* LineTest.* OverloadTest.Bytes* PausedStreamTest.* SlowLinkTest.* SurgeTest.*)
 list(JOIN hostile_tests : hostile_filter)
 list(JOIN long_tests : long_filter)
 list(JOIN saturating_tests : saturating_filter)
@@ -96,7 +96,7 @@ function(add_script NAME LABEL)
   set_tests_properties(cluster/${NAME} PROPERTIES LABELS ${LABEL} TIMEOUT 600 COST 100 SKIP_RETURN_CODE 77 ${ARGN})
 endfunction()
 foreach(name backup bench build_jobs command_line completion data_directory deploy examples full_disk members moved_names
-             wall_clock)
+             tls wall_clock)
   add_script(${name} cluster)
 endforeach()
 add_script(bench_faults long-cluster RUN_SERIAL TRUE)

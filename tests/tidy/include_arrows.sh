@@ -78,13 +78,14 @@ check bench 'bench/|rpc/|kv/|paxos/|decree/|etcd/|absl/|grpc' ""
 check rpc 'rpc/|kv/|paxos/|decree/|absl/|grpc' "$leveldb"
 
 # What stands at the top of rpc/ for all rooms.
-shared='rpc/(channel_arguments|deadline|failure|history_limits|host_port|leader_hint|legacy_status|pipelined_methods|printable|range_pages|read_modes|read_token|recent_problems|renewing_channel|version)\.h|decree/(v1/|page_keys\.h|read_options\.h)|absl/|grpc|paxos/base/'
+shared='rpc/(channel_arguments|deadline|failure|history_limits|host_port|leader_hint|legacy_status|pipelined_methods|printable|range_pages|read_modes|read_token|recent_problems|renewing_channel|tls_files|version)\.h|decree/(v1/|tls_options\.h|page_keys\.h|read_options\.h)|absl/|grpc|paxos/base/'
 check rpc/loop "rpc/loop/|$shared" "$leveldb"
 check rpc/port "rpc/(port|loop)/|$shared" "$leveldb"
-check rpc/peer "rpc/(loop|peer)/|paxos/|$shared" "$leveldb"
+check rpc/tls "rpc/tls/|$shared" "$leveldb"
+check rpc/peer "rpc/(loop|peer|tls)/|paxos/|$shared" "$leveldb"
 check rpc/kv "rpc/(loop|peer|kv)/|kv/|paxos/|$shared" "$leveldb"
 check rpc/admin "rpc/(loop|peer|admin)/|kv/|paxos/|$shared" "$leveldb"
-check rpc/options "rpc/options/|rpc/loop/admission\.h|kv/|paxos/|$shared" "$leveldb|grpc"
+check rpc/options "rpc/options/|rpc/loop/admission\.h|rpc/tls/tls_settings\.h|kv/|paxos/|$shared" "$leveldb|grpc"
 check rpc/process "rpc/(process|options)/|$shared" "$leveldb|grpc"
 # Applications see the first, and link the second.
 check rpc/include 'decree/|absl/' "$leveldb|grpc|glog"

@@ -22,6 +22,7 @@ struct Arguments {
   Duration timeout = Seconds(5);
   std::optional<Duration> usual_timeout;  // the command's own default, if it has one
   std::string prefer;
+  TlsOptions tls;
   Output output;
 
   std::string key;

@@ -8,6 +8,7 @@
 
 #include "rpc/channel_arguments.h"
 #include "rpc/client/core/client_core.h"
+#include "rpc/tls_files.h"
 
 namespace decree::rpc {
 namespace {
@@ -37,9 +38,11 @@ ClientCore::ClientCore(ClientOptions options)
       loop_([this] {
         for (const EndpointLines& lines : lines_) lines.pipeline->Flush();
       }) {
+  const Credentials credentials = MakeChannelCredentials(options_.tls);
   for (const std::string& endpoint : options_.endpoints) {
-    auto channel = std::make_unique<EndpointChannel>(
-        endpoint, [this, endpoint] { return MakeClientChannel(endpoint, ConnectTimeout(options_.attempt_timeout)); });
+    auto channel = std::make_unique<EndpointChannel>(endpoint, [this, endpoint, credentials] {
+      return MakeClientChannel(endpoint, ConnectTimeout(options_.attempt_timeout), credentials);
+    });
     std::unique_ptr<Pipeline> pipeline = MakePipeline(*channel);
     lines_.push_back({.channel = std::move(channel), .pipeline = std::move(pipeline)});
   }

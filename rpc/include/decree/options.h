@@ -13,6 +13,7 @@
 #include "decree/consistency.h"
 #include "decree/read_options.h"
 #include "decree/result.h"
+#include "decree/tls_options.h"
 
 namespace decree {
 
@@ -85,6 +86,9 @@ struct ClientOptions {
   // Is told, on any thread, of errors that no callback can take: that one was empty, or has thrown. If not set, they
   // are printed to standard error.
   std::function<void(const CallStatus&)> on_error{};
+
+  // Clear text unless it names a CA.
+  TlsOptions tls{};
 
   // kInvalidArgument, with the option and what is allowed.
   CallStatus Validate() const;

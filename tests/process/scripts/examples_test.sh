@@ -40,7 +40,8 @@ reserve_ports
 nodes=("127.0.0.1:$port" "127.0.0.1:$((port + 1))" "127.0.0.1:$((port + 2))")
 DECREE_ENDPOINTS=$(IFS=,; echo "${nodes[*]}")
 export DECREE_ENDPOINTS
-expect 0 cluster up --base-port "$port"
+expect 0 cluster up --tls --base-port "$port"
+eval "$(grep '^  export ' "$work/out")"
 expect 2 "$work/bin/counter_service" nowhere && says "^endpoints: "
 expect 0 protoc -I "$work/decree/share/decree/proto" --python_out="$work" --grpc_out="$work" \
   --plugin=protoc-gen-grpc="$(command -v grpc_python_plugin)" decree/v1/kv.proto

@@ -1,0 +1,26 @@
+#pragma once
+// Checks of PEM certificates with OpenSSL. Each error is a phrase for the operator, to which the caller adds the file.
+
+#include <ctime>
+#include <string>
+#include <string_view>
+
+#include "paxos/base/status.h"
+
+namespace decree::rpc {
+
+// Checks that TLS can use the chain with the key now, and returns the earliest expiry in the chain.
+StatusOr<std::time_t> CheckKeyPair(std::string_view chain, std::string_view key);
+
+// Checks that all CAs are well-formed, and returns the expiry that matters: the latest of those that signed `chain`,
+// or else the latest of all.
+StatusOr<std::time_t> CheckAuthorities(std::string_view authorities, std::string_view chain);
+
+// Checks that a holder of `authorities` accepts the chain from a server and from a client, as peers must.
+Status VerifyForPeers(std::string_view chain, std::string_view authorities);
+
+// Whether the first certificate may identify a server, and has the host of `address` (HOST:PORT) among its subject
+// alternative names.
+bool IdentifiesServerAt(std::string_view chain, const std::string& address);
+
+}  // namespace decree::rpc
