@@ -88,6 +88,7 @@ endif()
 find_package(leveldb CONFIG REQUIRED)
 find_package(glog CONFIG REQUIRED)
 find_package(CLI11 CONFIG REQUIRED)
+find_package(OpenSSL 3 REQUIRED)
 find_package(nlohmann_json CONFIG REQUIRED)
 find_path(TOMLPLUSPLUS_INCLUDE_DIR toml++/toml.h REQUIRED)  # its CMake file wants the shared library
 find_path(XXHASH_INCLUDE_DIR xxhash.h REQUIRED)

@@ -87,17 +87,19 @@ names_of() {
     elif [[ $host =~ ^(\*\.)?[A-Za-z0-9_][A-Za-z0-9._-]*$ ]]; then
       names+=${names:+,}DNS:$host
     else
-      usage_error "\"$host\" is not a host name or an IP address; leave out the port"
+      usage_error "\"$host\" is not a host name or an IP address; separate hosts by spaces, and leave out the port"
     fi
   done
   echo "$names"
 }
 
+is_node() { openssl x509 -in "$1.crt" -noout -ext extendedKeyUsage 2>/dev/null | grep -q 'Server Authentication'; }
+
 renew() {  # NAME
   local names
   [[ -f $1.crt && -f $1.key ]] || fail "$directory has no $1.crt and $1.key"
   names=$(openssl x509 -in "$1.crt" -noout -ext subjectAltName 2>/dev/null | sed -n '2{s/IP Address/IP/g; s/ //g; p}')
-  if [ -n "$names" ]; then sign_node "$1" "$names"; else sign_client "$1"; fi
+  if is_node "$1"; then sign_node "$1" "$names"; else sign_client "$1"; fi
 }
 
 all_names() {
@@ -125,7 +127,7 @@ case $command in
   *) usage_error "\"$command\" is not a command" ;;
 esac
 if [ "$command" = init ]; then
-  [ ! -e "$directory/ca.crt" ] || fail "$directory already has a CA; rotate-ca replaces it"
+  [[ ! -e $directory/ca.crt && ! -e $directory/ca.key ]] || fail "$directory already has a CA; rotate-ca replaces it"
   mkdir -p -- "$directory"
 else
   [[ -f $directory/ca.crt && -f $directory/ca.key ]] || fail "$directory has no CA; run: certs.sh $directory init"
@@ -143,11 +145,13 @@ case $command in
   node)
     check_name "$1"
     names=$(names_of "${@:2}")
+    [ ! -f "$1.crt" ] || is_node "$1" || fail "$1 is a client's certificate; choose another name"
     [ -f "$1.key" ] || make_key "$1.key"
     sign_node "$1" "$names"
     ;;
   client)
     check_name "$1"
+    ! is_node "$1" || fail "$1 is a node's certificate; choose another name"
     [ -f "$1.key" ] || make_key "$1.key"
     sign_client "$1"
     ;;
@@ -156,6 +160,7 @@ case $command in
     for name; do check_name "$name"; renew "$name"; done
     ;;
   rotate-ca)
+    [ "$(grep -c 'BEGIN CERTIFICATE' ca.crt)" -eq 1 ] || fail "a rotation is in progress; finish it with renew and retire-ca"
     make_ca
     echo "Copy $directory/ca.crt to every node and client. Then run renew, copy the certificates, and run retire-ca."
     ;;

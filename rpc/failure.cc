@@ -86,7 +86,7 @@ std::string ReasonOf(const grpc::Status& status) {
 std::string HandshakeAdvice(const grpc::Status& status, bool uses_tls) {
   const std::string text = status.error_message();
   if (!text.starts_with(kNoAddressWorks) || text.find(kNotConnected) != std::string::npos) return "";
-  if (!uses_tls) return "; if that port requires TLS, give a CA and, if needed, a certificate and key";
+  if (!uses_tls) return "; if that port requires TLS, set the options cacert and, if needed, cert and key";
   return "; the TLS handshake failed. Check that the port uses TLS, that each side trusts the CA of the other, that "
          "no certificate is missing or expired, and that the node's certificate names this host";
 }

@@ -122,7 +122,8 @@ StatusOr<std::unique_ptr<Server>> Server::Start(const ServerOptions& options, co
   LOG(INFO) << "n" << identity.node << " of cluster '" << identity.cluster
             << "' serves: clients=" << server->client_port_.address() << " peers=" << server->peer_port_.address()
             << " chosen_index=" << server->node_->replica().chosen_index() << " version=" << options.core.speaks.version
-            << " files_max=" << files.limit << " connections_max=" << files.clients;
+            << " files_max=" << files.limit << " connections_max=" << files.clients
+            << " client_tls=" << options.client_tls.Describe() << " peer_tls=" << options.peer_tls.Describe();
   return server;
 }
 

@@ -8,8 +8,6 @@
 #include <cstring>
 
 #include <grpcpp/security/credentials.h>
-#include <grpcpp/security/tls_certificate_provider.h>
-#include <grpcpp/security/tls_credentials_options.h>
 
 namespace decree::rpc {
 namespace {
@@ -32,15 +30,17 @@ StatusOr<std::string> ReadSmallFile(int file) {
 // A phrase that follows the file's name; empty if the text has such a block.
 std::string_view FindPemProblem(std::string_view text, PemKind kind) {
   const auto has = [text](std::string_view part) { return text.find(part) != std::string_view::npos; };
+  const bool has_certificate = has("-----BEGIN CERTIFICATE-----");
+  const bool has_key = has("-----BEGIN") && has("PRIVATE KEY-----");
   if (kind == PemKind::kCertificate) {
-    return has("-----BEGIN CERTIFICATE-----") ? "" : "holds no PEM certificate; `openssl x509` converts other formats";
+    if (has_certificate) return "";
+    return has_key ? "is a private key, not a certificate" : "holds no PEM certificate; convert it with `openssl x509`";
   }
   if (has("ENCRYPTED PRIVATE KEY-----") || has("Proc-Type: 4,ENCRYPTED")) {
     return "is encrypted; remove the passphrase with `openssl pkey`";
   }
-  return has("-----BEGIN") && has("PRIVATE KEY-----")
-             ? ""
-             : "holds no PEM private key; `openssl pkey` converts other formats";
+  if (has_key) return "";
+  return has_certificate ? "is a certificate, not a private key" : "holds no PEM key; convert it with `openssl pkey`";
 }
 
 }  // namespace
@@ -59,25 +59,34 @@ StatusOr<std::string> ReadPemFile(std::string_view option, const std::string& pa
   return text;
 }
 
-Status CheckTlsFiles(const TlsOptions& files) {
-  if (files.cert.empty() != files.key.empty()) return absl::InvalidArgumentError("cert and key must be given together");
-  if (files.cacert.empty()) {
-    return files.cert.empty() ? OkStatus() : absl::InvalidArgumentError("cacert is needed too, to verify the nodes");
-  }
-  RETURN_IF_ERROR(ReadPemFile("cacert", files.cacert, PemKind::kCertificate).status());
-  if (files.cert.empty()) return OkStatus();
-  RETURN_IF_ERROR(ReadPemFile("cert", files.cert, PemKind::kCertificate).status());
-  return ReadPemFile("key", files.key, PemKind::kKey).status();
+namespace {
+
+StatusOr<grpc::SslCredentialsOptions> ReadClientFiles(const TlsOptions& files) {
+  grpc::SslCredentialsOptions contents;
+  ASSIGN_OR_RETURN(contents.pem_root_certs, ReadPemFile("cacert", files.cacert, PemKind::kCertificate));
+  if (files.cert.empty()) return contents;
+  ASSIGN_OR_RETURN(contents.pem_cert_chain, ReadPemFile("cert", files.cert, PemKind::kCertificate));
+  ASSIGN_OR_RETURN(contents.pem_private_key, ReadPemFile("key", files.key, PemKind::kKey));
+  return contents;
 }
 
-std::shared_ptr<grpc::ChannelCredentials> MakeChannelCredentials(const TlsOptions& files) {
-  if (files.cacert.empty()) return nullptr;
-  grpc::experimental::TlsChannelCredentialsOptions options;
-  options.set_certificate_provider(std::make_shared<grpc::experimental::FileWatcherCertificateProvider>(
-      files.key, files.cert, files.cacert, kTlsRefreshSeconds));
-  options.watch_root_certs();
-  if (!files.cert.empty()) options.watch_identity_key_cert_pairs();
-  return grpc::experimental::TlsCredentials(options);
+}  // namespace
+
+Status CheckTlsFiles(const TlsOptions& files) {
+  if (files.cert.empty() && !files.key.empty()) return absl::InvalidArgumentError("cert is needed too, for the key");
+  if (files.key.empty() && !files.cert.empty())
+    return absl::InvalidArgumentError("key is needed too, for the certificate");
+  if (!files.cacert.empty()) return ReadClientFiles(files).status();
+  return files.cert.empty() ? OkStatus() : absl::InvalidArgumentError("cacert is needed too, to verify the nodes");
+}
+
+std::shared_ptr<grpc::ChannelCredentials> ClientCredentials::Read() {
+  if (files_.cacert.empty()) return nullptr;
+  const StatusOr<grpc::SslCredentialsOptions> contents = ReadClientFiles(files_);
+  const std::lock_guard lock(mutex_);
+  if (contents.ok()) last_ = grpc::SslCredentials(*contents);
+  // With no CA at all, gRPC would trust the public ones. With this one, every connection fails.
+  return last_ != nullptr ? last_ : grpc::SslCredentials({.pem_root_certs = "unreadable"});
 }
 
 }  // namespace decree::rpc

@@ -18,7 +18,7 @@ gpr_timespec After(Duration wait) {
 }  // namespace
 
 GrpcTarget::GrpcTarget(const TargetOptions& options) : options_(options) {
-  const rpc::Credentials credentials = rpc::MakeChannelCredentials(options_.tls);
+  const rpc::Credentials credentials = rpc::ClientCredentials(options_.tls).Read();
   for (const std::string& address : options_.endpoints) {
     for (size_t i = 0; i < options_.channels; ++i) {
       channels_.push_back(rpc::MakeClientChannel(address, rpc::ConnectTimeout(), credentials));

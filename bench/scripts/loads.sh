@@ -1,4 +1,4 @@
-# The loads that compare.sh and regression.sh measure.
+# The loads that compare.sh, regression.sh and tls.sh measure.
 
 # each_load COMMAND...: runs COMMAND NAME OPTIONS... for each, with the options of decree-bench; reads before writes.
 each_load() {

@@ -21,11 +21,13 @@
 #include "paxos/base/time.h"
 #include "rpc/cli/commands.h"
 #include "rpc/cli/syntax/arguments.h"
+#include "rpc/loop/grpc_process.h"
 #include "rpc/options/arguments.h"
 #include "rpc/options/checks.h"
 #include "rpc/options/help_format.h"
 #include "rpc/options/layered_options.h"
 #include "rpc/options/tls_flags.h"
+#include "rpc/tls/x509.h"
 #include "rpc/version.h"
 
 namespace decree::rpc::cli {
@@ -68,6 +70,7 @@ int Main(int argc, char** argv) {
   FLAGS_logtostderr = true;
   FLAGS_minloglevel = google::ERROR;
   google::InitGoogleLogging(argv[0]);
+  SetUpGrpc();
   Arguments arguments;
   CLI::App app("Read and write keys in a Decree cluster, and administer the cluster", "decree");
   app.footer(kFooter);
@@ -113,9 +116,10 @@ int Main(int argc, char** argv) {
   options.read.monotonic = false;  // Each read is as --read says.
   options.sessions = arguments.has_session;
   Result<std::unique_ptr<Client>> client = Client::Create(std::move(options));
-  if (client.ok()) return arguments.run(**client);
+  const Status usable = client.ok() ? CheckClientKeyPair(arguments.tls) : Status(client.status());
+  if (usable.ok()) return arguments.run(**client);
   std::ostringstream refusal;
-  all.Refuse("--" + client.status().message(), refusal);
+  all.Refuse(StrCat("--", usable.message()), refusal);
   return TellWrongUsage(arguments.output.json, refusal.str());
 }
 

@@ -80,7 +80,8 @@ int ExplainHowToAdd(Client& client, const Output& output) {
     if (member.id() != response->node()) endpoints += (endpoints.empty() ? "" : ",") + member.client_address();
   }
   const std::string join = StrCat("decreed join --data /var/lib/decree --endpoints ", endpoints,
-                                  " --peer-address HOST:7101 --client-address HOST:7001");
+                                  " --peer-address HOST:7101 --client-address HOST:7001",
+                                  client.options().tls.cacert.empty() ? "" : " --cacert FILE --cert FILE --key FILE");
   if (output.json) {
     PrintJson(std::cout, {{"node", response->node()}, {"join", join}});
     return kDone;

@@ -3,6 +3,7 @@
 #include <absl/synchronization/mutex.h>
 #include <glog/logging.h>
 #include <grpc/support/log.h>
+#include <openssl/crypto.h>
 
 #include "rpc/printable.h"
 
@@ -20,6 +21,8 @@ void LogErrors(gpr_log_func_args* remark) {
 
 void SetUpGrpc(bool logs_errors) {
   gpr_set_log_function(logs_errors ? LogErrors : LogVerbosely);
+  // gRPC's threads may still be in a handshake at exit, and would crash if OpenSSL had freed its state by then.
+  OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
   // Debian builds Abseil in debug mode, in which each lock is checked against a graph of all locks.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
 }

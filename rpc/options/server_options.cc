@@ -473,6 +473,11 @@ CommandLine ParseCommandLine(const std::vector<std::string>& arguments, std::ost
   };
   if (!app.got_subcommand("serve")) line.server.store_bytes_max = 0;  // Only a running node has a quota.
   if (const Status status = line.server.Validate(); !status.ok()) return refuse(std::string(status.message()));
+  const ServerOptions& server = line.server;
+  const bool has_tls = server.client_tls.has_tls() || server.peer_tls.has_tls();
+  if (app.got_subcommand("serve") && !print_config && !server.command_tls.cert.empty() && !has_tls) {
+    return refuse("--cert is only for join and rebuild; to serve with TLS, give --client-cert and --peer-cert");
+  }
   all.WarnOfMissingUnits(err);
   if (print_config) {
     line.action = CommandLine::Action::kPrintConfig;

@@ -24,7 +24,8 @@ void AddNodeTlsFlags(LayeredOptions& all, TlsSettings& client, TlsSettings& peer
           "Serve clients over TLS with this PEM certificate. All TLS files are reloaded when they change");
   AddFile(all, "client-key", client.files.key, "The private key of --client-cert");
   AddFile(all, "client-ca", client.files.cacert, "Require client certificates from the CAs in this PEM file");
-  all.Add("client-tls", client.mode, "With --client-cert: allow also accepts clear text, during a migration")
+  all.Add("client-tls", client.mode,
+          "With --client-cert: allow also accepts clear text, during a migration; default: require")
       ->check(OneOf({"allow", "require"}));
   AddFile(all, "peer-cert", peer.files.cert,
           "Use mutual TLS between nodes with this PEM certificate, which must name this node's peer host");
@@ -32,7 +33,7 @@ void AddNodeTlsFlags(LayeredOptions& all, TlsSettings& client, TlsSettings& peer
   AddFile(all, "peer-ca", peer.files.cacert, "The CAs of the nodes' peer certificates");
   all.Add("peer-tls", peer.mode,
           "With --peer-cert, the step of a migration: allow accepts both and dials in clear text, prefer accepts both "
-          "and dials with TLS, and require uses only TLS")
+          "and dials with TLS, and require uses only TLS; default: require")
       ->check(OneOf({"allow", "prefer", "require"}));
 }
 
@@ -40,8 +41,11 @@ Status CheckNodeTlsFlags(const TlsSettings& client, const TlsSettings& peer) {
   if (client.files.cert.empty() != client.files.key.empty()) {
     return absl::InvalidArgumentError("--client-cert and --client-key must be given together");
   }
-  if (!client.has_tls() && !client.files.cacert.empty()) {
-    return absl::InvalidArgumentError("--client-ca needs --client-cert and --client-key too");
+  if (!client.has_tls() && (!client.files.cacert.empty() || !client.mode.empty())) {
+    return absl::InvalidArgumentError("--client-ca and --client-tls need --client-cert and --client-key");
+  }
+  if (!peer.has_tls() && !peer.mode.empty()) {
+    return absl::InvalidArgumentError("--peer-tls needs --peer-cert, --peer-key and --peer-ca");
   }
   if (peer.files.cert.empty() != peer.files.key.empty() || peer.files.cert.empty() != peer.files.cacert.empty()) {
     return absl::InvalidArgumentError("--peer-cert, --peer-key and --peer-ca must be given together");

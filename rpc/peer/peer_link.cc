@@ -47,6 +47,12 @@ bool MayPass(const grpc::Status& status) {
   }
 }
 
+std::string LinkAdvice(const grpc::Status& status, bool uses_tls) {
+  std::string advice = HandshakeAdvice(status, uses_tls);
+  if (uses_tls || advice.empty()) return advice;
+  return "; if that node requires TLS, this one needs --peer-cert, and --peer-tls prefer or require";
+}
+
 }  // namespace
 
 PeerLink::PeerLink(EventLoop& loop, Ends ends, const PeerLinkOptions& options, PeerLinkListener listener)
@@ -99,6 +105,10 @@ void PeerLink::ChooseAddress() {
   const std::string& next = is_first ? addresses_.front() : *std::next(last);
   if (next == address_) return;
   address_ = next;
+  MakeChannel();
+}
+
+void PeerLink::MakeChannel() {
   channel_.emplace(
       address_, [this] { return MakeNodeChannel(address_, ConnectTimeout(options_.patience), options_.credentials); });
 }
@@ -215,6 +225,8 @@ void PeerLink::OnFinished(bool) {
     refusal_ = Printable(ReasonOf(status_), kTextBytesMax);
   }
   LogEnd(fault_.ok() ? status_ : std::exchange(fault_, grpc::Status()));
+  // A connection keeps the certificate that it began with, so only a new channel can present a corrected one.
+  if (status_.error_code() == grpc::StatusCode::UNAUTHENTICATED) MakeChannel();
   state_ = State::kWaiting;
   reopen_timer_.Set(loop_.Now() + reopen_);
   reopen_ = std::min(2 * reopen_, options_.reopen_max);
@@ -223,7 +235,7 @@ void PeerLink::OnFinished(bool) {
 void PeerLink::LogEnd(const grpc::Status& status) {
   const std::string why = status.error_message().empty() ? "the peer has closed it"
                                                          : Printable(ReasonOf(status), kTextBytesMax) +
-                                                               HandshakeAdvice(status, options_.credentials != nullptr);
+                                                               LinkAdvice(status, options_.credentials != nullptr);
   const bool warns = !MayPass(status) || loop_.Now() - lost_at_ >= options_.warn_after;
   // Log repeated failures of the same kind once, and once more if they persist.
   std::string& last = reasons_[address_];

@@ -89,6 +89,7 @@ class PeerLink {
 
   void Start();
   void ChooseAddress();
+  void MakeChannel();
   void OnStarted(bool ok);
   void OnWritten(bool ok);
   void OnRead(bool ok);

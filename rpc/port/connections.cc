@@ -1,10 +1,12 @@
 #include "rpc/port/connections.h"
 
+#include <fcntl.h>
 #include <linux/tcp.h>
 #include <netinet/in.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
@@ -188,7 +190,10 @@ std::pair<Connections::Client*, std::list<Connections::Connection>::iterator> Co
 }
 
 void Connections::Reset(Client& client, std::list<Connection>::iterator connection) {
-  if (FileOf(connection->fd) == connection->file) ResetSocket(connection->fd);
+  // gRPC may close the descriptor on another thread at any time, and its number may then belong to another socket.
+  const int copy = fcntl(connection->fd, F_DUPFD_CLOEXEC, 0);
+  if (copy >= 0 && FileOf(copy) == connection->file) ResetSocket(copy);
+  if (copy >= 0) close(copy);
   Forget(client, connection);
 }
 

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include <glog/logging.h>
+#include <grpcpp/security/credentials.h>
 #include <grpcpp/security/server_credentials.h>
 #include <grpcpp/security/tls_certificate_provider.h>
 #include <grpcpp/security/tls_credentials_options.h>
@@ -21,6 +22,7 @@
 namespace decree::rpc {
 namespace {
 
+constexpr unsigned kWatchSeconds = 1;
 constexpr std::time_t kExpiryWarningSeconds = std::time_t{30} * 24 * 3600;
 
 std::string PathOfDescriptor(int file) { return file < 0 ? "" : StrCat("/proc/self/fd/", file); }
@@ -63,7 +65,7 @@ StatusOr<std::unique_ptr<PortTls>> PortTls::Open(Kind kind, const TlsSettings& s
   std::unique_ptr<PortTls> tls(new PortTls(kind, settings));
   if (!settings.has_tls()) return tls;
   // Not a usage error: a service manager should retry, because the files may be about to arrive.
-  if (const Status loaded = tls->Load(); !loaded.ok()) return absl::FailedPreconditionError(loaded.message());
+  if (const Status loaded = tls->Load(""); !loaded.ok()) return absl::FailedPreconditionError(loaded.message());
   tls->MakeCredentials();
   return tls;
 }
@@ -82,7 +84,7 @@ StatusOr<PortTls::Contents> PortTls::ReadFiles() const {
   return contents;
 }
 
-Status PortTls::Load() {
+Status PortTls::Load(const std::string& address) {
   ASSIGN_OR_RETURN(Contents next, ReadFiles());
   if (next == current_) return OkStatus();
   const TlsOptions& files = settings_.files;
@@ -96,6 +98,12 @@ Status PortTls::Load() {
   if (!authority_expiry.ok()) return wrong("ca", files.cacert, authority_expiry.status());
   const Status verified = kind_ == Kind::kPeer ? VerifyForPeers(next.cert, next.authorities) : OkStatus();
   if (!verified.ok()) return wrong("cert", files.cert, verified);
+  if (!IsForServers(next.cert)) {
+    return wrong("cert", files.cert, absl::InvalidArgumentError("it is only for clients; give the node's certificate"));
+  }
+  if (kind_ == Kind::kPeer && IdentifiesServerAt(current_.cert, address) && !IdentifiesServerAt(next.cert, address)) {
+    return wrong("cert", files.cert, absl::InvalidArgumentError(StrCat("it does not name the host of ", address)));
+  }
 
   // A byte order mark is valid only at the start of a file.
   const std::string key = next.key.substr(next.key.find("-----BEGIN"));
@@ -109,25 +117,28 @@ Status PortTls::Load() {
 }
 
 void PortTls::MakeCredentials() {
-  const TlsOptions copy{.cacert = PathOfDescriptor(authority_file_),
-                        .cert = PathOfDescriptor(identity_file_),
-                        .key = PathOfDescriptor(identity_file_)};
-  grpc::experimental::TlsServerCredentialsOptions options(
-      std::make_shared<grpc::experimental::FileWatcherCertificateProvider>(copy.key, copy.cert, copy.cacert,
-                                                                           kTlsRefreshSeconds));
-  options.watch_identity_key_cert_pairs();
-  if (!copy.cacert.empty()) {
-    options.watch_root_certs();
-    options.set_cert_request_type(GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_AND_VERIFY);
+  const std::string identity = PathOfDescriptor(identity_file_);
+  const auto provider = std::make_shared<grpc::experimental::FileWatcherCertificateProvider>(
+      identity, identity, PathOfDescriptor(authority_file_), kWatchSeconds);
+  grpc::experimental::TlsServerCredentialsOptions server(provider);
+  server.watch_identity_key_cert_pairs();
+  if (authority_file_ >= 0) {
+    server.watch_root_certs();
+    server.set_cert_request_type(GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_AND_VERIFY);
   }
-  server_credentials_ = grpc::experimental::TlsServerCredentials(options);
-  if (kind_ == Kind::kPeer && settings_.dials_tls()) channel_credentials_ = MakeChannelCredentials(copy);
+  server_credentials_ = grpc::experimental::TlsServerCredentials(server);
+  if (kind_ != Kind::kPeer || !settings_.dials_tls()) return;
+  grpc::experimental::TlsChannelCredentialsOptions channel;
+  channel.set_certificate_provider(provider);
+  channel.watch_identity_key_cert_pairs();
+  channel.watch_root_certs();
+  channel_credentials_ = grpc::experimental::TlsCredentials(channel);
 }
 
 void PortTls::Reload(const std::string& address) {
   if (!settings_.has_tls()) return;
   std::vector<std::string> problems;
-  if (const Status loaded = Load(); !loaded.ok()) {
+  if (const Status loaded = Load(address); !loaded.ok()) {
     problems.push_back(StrCat(loaded.message(), ". The last good files stay in use"));
   }
   const auto warn_of_expiry = [&](const char* suffix, std::time_t expiry) {

@@ -59,7 +59,7 @@ class PortTls {
   std::string Option(const char* suffix) const;
   StatusOr<Contents> ReadFiles() const;
   // Reads and validates the files, and hands them to gRPC if they have changed.
-  Status Load();
+  Status Load(const std::string& address);
   void MakeCredentials();
 
   const Kind kind_;

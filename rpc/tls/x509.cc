@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "rpc/host_port.h"
+#include "rpc/tls_files.h"
 
 namespace decree::rpc {
 namespace {
@@ -52,6 +53,30 @@ std::time_t ExpiryOf(const X509& certificate) {
   return ASN1_TIME_to_tm(X509_get0_notAfter(&certificate), &time) == 1 ? timegm(&time) : 0;
 }
 
+// Tries a handshake in memory, which fails for weak signatures and unusual curves.
+bool CompletesHandshake(const Certificates& chain, EVP_PKEY& key) {
+  constexpr int kFlightsMax = 100;
+  const Owned<SSL_CTX, SSL_CTX_free> context(SSL_CTX_new(TLS_method()));
+  const Owned<SSL, SSL_free> server(SSL_new(context.get()));
+  const Owned<SSL, SSL_free> client(SSL_new(context.get()));
+  if (SSL_use_certificate(server.get(), chain.front().get()) != 1) return false;
+  if (SSL_use_PrivateKey(server.get(), &key) != 1) return false;
+  for (size_t i = 1; i < chain.size(); ++i) {
+    if (SSL_add1_chain_cert(server.get(), chain[i].get()) != 1) return false;
+  }
+  BIO* server_end = nullptr;
+  BIO* client_end = nullptr;
+  if (BIO_new_bio_pair(&server_end, 0, &client_end, 0) != 1) return false;
+  SSL_set_bio(server.get(), server_end, server_end);
+  SSL_set_bio(client.get(), client_end, client_end);
+  for (int flight = 0; flight < kFlightsMax; ++flight) {
+    if (SSL_connect(client.get()) == 1) return true;
+    const int accepted = SSL_accept(server.get());
+    if (SSL_get_error(server.get(), accepted) == SSL_ERROR_SSL) return false;
+  }
+  return false;
+}
+
 }  // namespace
 
 StatusOr<std::time_t> CheckKeyPair(std::string_view chain, std::string_view key) {
@@ -61,10 +86,7 @@ StatusOr<std::time_t> CheckKeyPair(std::string_view chain, std::string_view key)
   if (X509_check_private_key(certificates.front().get(), parsed.get()) != 1) {
     return OpenSslError("the key does not belong to the first certificate");
   }
-  const Owned<SSL_CTX, SSL_CTX_free> context(SSL_CTX_new(TLS_method()));
-  if (SSL_CTX_use_certificate(context.get(), certificates.front().get()) != 1) {
-    return OpenSslError("the certificate is too weak for TLS");
-  }
+  if (!CompletesHandshake(certificates, *parsed)) return OpenSslError("TLS cannot use this key or chain");
   std::time_t expiry = std::numeric_limits<std::time_t>::max();
   for (const auto& certificate : certificates) {
     if (X509_cmp_current_time(X509_get0_notBefore(certificate.get())) > 0) {
@@ -74,6 +96,19 @@ StatusOr<std::time_t> CheckKeyPair(std::string_view chain, std::string_view key)
   }
   if (expiry <= std::time(nullptr)) return absl::InvalidArgumentError("the certificate has expired; renew it");
   return expiry;
+}
+
+Status CheckClientKeyPair(const TlsOptions& files) {
+  if (files.cert.empty()) return OkStatus();
+  ASSIGN_OR_RETURN(const std::string chain, ReadPemFile("cert", files.cert, PemKind::kCertificate));
+  ASSIGN_OR_RETURN(const std::string key, ReadPemFile("key", files.key, PemKind::kKey));
+  const Status checked = CheckKeyPair(chain, key).status();
+  return checked.ok() ? checked : absl::InvalidArgumentError(StrCat("cert: ", files.cert, ": ", checked.message()));
+}
+
+bool IsForServers(std::string_view chain) {
+  const StatusOr<Certificates> certificates = Parse(chain);
+  return certificates.ok() && X509_check_purpose(certificates->front().get(), X509_PURPOSE_SSL_SERVER, 0) == 1;
 }
 
 StatusOr<std::time_t> CheckAuthorities(std::string_view authorities, std::string_view chain) {
@@ -88,6 +123,7 @@ StatusOr<std::time_t> CheckAuthorities(std::string_view authorities, std::string
     }
   }
   ERR_clear_error();
+  if (of_all <= std::time(nullptr)) return absl::InvalidArgumentError("every CA in it has expired");
   return of_issuers != 0 ? of_issuers : of_all;
 }
 
@@ -95,6 +131,8 @@ Status VerifyForPeers(std::string_view chain, std::string_view authorities) {
   ASSIGN_OR_RETURN(const Certificates trusted, Parse(authorities));
   ASSIGN_OR_RETURN(const Certificates own, Parse(chain));
   const Owned<X509_STORE, X509_STORE_free> store(X509_STORE_new());
+  // As in gRPC, an intermediate CA can be the anchor.
+  X509_STORE_set_flags(store.get(), X509_V_FLAG_PARTIAL_CHAIN);
   for (const auto& authority : trusted) X509_STORE_add_cert(store.get(), authority.get());
   const std::shared_ptr<STACK_OF(X509)> intermediates(sk_X509_new_null(), [](auto* stack) { sk_X509_free(stack); });
   for (const auto& certificate : own) sk_X509_push(intermediates.get(), certificate.get());
@@ -120,9 +158,8 @@ bool IdentifiesServerAt(std::string_view chain, const std::string& address) {
   constexpr unsigned kFlags = X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS;
   const int names_host = HasHostName(address) ? X509_check_host(certificate, host.data(), host.size(), kFlags, nullptr)
                                               : X509_check_ip_asc(certificate, host.c_str(), 0);
-  const bool is_for_servers = X509_check_purpose(certificate, X509_PURPOSE_SSL_SERVER, 0) == 1;
   ERR_clear_error();
-  return names_host == 1 && is_for_servers;
+  return names_host == 1 && IsForServers(chain);
 }
 
 }  // namespace decree::rpc

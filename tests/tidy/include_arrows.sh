@@ -92,6 +92,6 @@ check rpc/include 'decree/|absl/' "$leveldb|grpc|glog"
 check rpc/client "rpc/client/|decree/|rpc/loop/(event|tag_order)\.h|kv/transaction_shape\.h|$shared" "$leveldb|glog"
 check rpc/directory "rpc/(directory|options|backup)/|rpc/loop/|decree/client\.h|kv/|paxos/|$shared" "$leveldb|grpc"
 check rpc/backup "rpc/backup/|$shared" "$leveldb|grpc"
-check rpc/cli "rpc/(cli|options|backup)/|decree/|rpc/client/(errors|policy/backoff)\.h|kv/(limits|key_range|transaction_shape)\.h|$shared" "$leveldb|grpc"
+check rpc/cli "rpc/(cli|options|backup)/|rpc/loop/grpc_process\.h|rpc/tls/x509\.h|decree/|rpc/client/(errors|policy/backoff)\.h|kv/(limits|key_range|transaction_shape)\.h|$shared" "$leveldb|grpc"
 
 exit "$violations"

@@ -38,11 +38,12 @@ ClientCore::ClientCore(ClientOptions options)
       loop_([this] {
         for (const EndpointLines& lines : lines_) lines.pipeline->Flush();
       }) {
-  const Credentials credentials = MakeChannelCredentials(options_.tls);
+  const auto credentials = std::make_shared<ClientCredentials>(options_.tls);
   for (const std::string& endpoint : options_.endpoints) {
-    auto channel = std::make_unique<EndpointChannel>(endpoint, [this, endpoint, credentials] {
-      return MakeClientChannel(endpoint, ConnectTimeout(options_.attempt_timeout), credentials);
-    });
+    const auto make = [this, endpoint, credentials] {
+      return MakeClientChannel(endpoint, ConnectTimeout(options_.attempt_timeout), credentials->Read());
+    };
+    auto channel = std::make_unique<EndpointChannel>(endpoint, make, kChannelLifetimeMin, !options_.tls.cacert.empty());
     std::unique_ptr<Pipeline> pipeline = MakePipeline(*channel);
     lines_.push_back({.channel = std::move(channel), .pipeline = std::move(pipeline)});
   }

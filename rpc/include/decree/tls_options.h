@@ -1,6 +1,6 @@
 #pragma once
-// The PEM files with which a client connects over TLS. The client rereads them every second, so new connections use
-// renewed certificates.
+// The PEM files with which a client connects over TLS. The client rereads them when it reconnects, so certificates can
+// be renewed while it runs.
 
 #include <string>
 

@@ -71,6 +71,8 @@ expect 1 certs "$own" init && says "already has a CA"
 expect 2 certs "$own" node n1 127.0.0.1:7001 && says "leave out the port"
 for node in 1 2 3 4; do expect 0 certs "$own" node "n$node" "127.0.0.$node"; done
 expect 0 certs "$own" client admin
+expect 1 certs "$own" client n1 && says "is a node"
+expect 1 certs "$own" node admin 127.0.0.1 && says "is a client"
 expect 0 certs "$foreign" init
 expect 0 certs "$foreign" client admin
 expect 0 certs "$foreign" node n1 127.0.0.1
@@ -88,11 +90,18 @@ openssl pkey -in "$own/n1.key" -aes128 -passout pass:secret -out "$work/encrypte
 mkfifo "$work/pipe"
 expect 2 serve --client-cert "$own/n1.crt" && says "must be given together"
 expect 2 serve --peer-cert "$own/n1.crt" --peer-key "$own/n1.key" && says "must be given together"
+expect 2 serve --cacert "$own/ca.crt" --cert "$own/n1.crt" --key "$own/n1.key" && says "only for join and rebuild"
+expect 1 serve --client-cert "$own/admin.crt" --client-key "$own/admin.key" && says "only for clients"
+expect 2 serve --client-tls require && says "need --client-cert"
+expect 2 serve --peer-tls require && says "needs --peer-cert"
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:secp256k1 -noenc -subj /CN=odd -keyout "$work/odd.key" -out "$work/odd.crt" 2>/dev/null
+expect 1 serve --client-cert "$work/odd.crt" --client-key "$work/odd.key" && says "TLS cannot use"
+expect 1 serve --client-cert "$own/n1.crt" --client-key "$own/n1.key" --client-ca "$work/expired.crt" && says "every CA in it has expired"
 expect 1 serve --client-cert "$own/n1.crt" --client-key "$work/absent" && says "client-key: .*absent cannot be read"
 expect 1 serve --client-cert "$own/n1.crt" --client-key "$work/pipe" && says "not a regular file"
 expect 1 serve --client-cert "$own/n1.crt" --client-key "$work/encrypted.key" && says "is encrypted"
 expect 1 serve --client-cert "$own/n1.crt" --client-key "$own/n2.key" && says "does not belong to"
-expect 1 serve --client-cert "$own/n1.key" --client-key "$own/n1.key" && says "holds no PEM certificate"
+expect 1 serve --client-cert "$own/n1.key" --client-key "$own/n1.key" && says "is a private key"
 expect 1 serve --client-cert "$work/expired.crt" --client-key "$work/expired.key" && says "has expired"
 for wrong in "$foreign/n1" "$own/admin"; do
   expect 1 serve --peer-cert "$wrong.crt" --peer-key "$wrong.key" --peer-ca "$own/ca.crt" && says "peers would reject"
@@ -111,6 +120,7 @@ start_load admin secured
 roll admin --client-tls allow --peer-tls prefer
 roll admin
 stop_load
+expect 0 grep "client_tls=mutual peer_tls=mutual" "$work/n1.log"
 
 # ---- Clients that are rejected ----
 rejected() {  # COMMAND...
@@ -120,8 +130,9 @@ rejected decree && says "requires TLS"
 await grep "rejected a clear-text connection" "$work"/n?.log
 rejected decree --cacert "$own/ca.crt" && says "TLS handshake failed"
 await grep "grpc: " "$work"/n?.log
-rejected as "$foreign/admin" && says "TLS handshake failed"
-rejected as "$work/expired" && says "TLS handshake failed"
+rejected as "$foreign/admin" && says "TLS handshake failed" && never_says ssl_transport_security
+expect 2 as "$work/expired" get k && says "has expired"
+expect 2 decree --cacert "$own/ca.crt" --cert "$own/admin.crt" --key "$own/n1.key" get k && says "does not belong to"
 rejected decree --cacert "$foreign/ca.crt" --cert "$own/admin.crt" --key "$own/admin.key" && says "TLS handshake failed"
 rejected admin --endpoints "localhost:$((port + 1))"
 expect 3 admin get intruder
@@ -131,9 +142,12 @@ expect 1 handshake -tls1_1 -cipher DEFAULT@SECLEVEL=0 && says "Cipher is (NONE)"
 
 # ---- Peers that are rejected ----
 protoc -I "$top/proto" --python_out="$work" decree/v1/peer.proto decree/v1/kv.proto
-greet() {  # CERTIFICATE CLAIMED_ID CLAIMED_ADDRESS
-  PYTHONPATH=$work timeout 60 "$top/tests/process/scripts/greet.py" "$(peer_address 1)" "$own/ca.crt" "$@"
+greet_at() {  # ADDRESS CERTIFICATE CLAIMED_ID CLAIMED_ADDRESS
+  PYTHONPATH=$work timeout 60 "$top/tests/process/scripts/greet.py" "$1" "$own/ca.crt" "${@:2}"
 }
+greet() { greet_at "$(peer_address 1)" "$@"; }
+expect 0 greet_at "$(client_address 1)" "$own/admin" 2 "" && says UNIMPLEMENTED
+expect 0 greet_at "$(client_address 1)" "$work/expired" 2 "" && says UNAVAILABLE
 expect 0 greet "$own/n2" 2 "$(peer_address 2)" && never_says UNAUTHENTICATED && says "peer protocol"
 expect 0 greet "$own/n2" 3 "$(peer_address 2)" && says UNAUTHENTICATED
 expect 0 greet "$own/admin" 2 "$(peer_address 2)" && says UNAUTHENTICATED
@@ -158,6 +172,7 @@ await admin status --endpoints "$(client_address 2),$(client_address 3)"
 streams=$(cat "$work"/n[23].log | grep -c "n[23] > n[23] .*connected to")
 start_load admin rotated
 rotate rotate-ca
+expect 1 certs "$own" rotate-ca && says "in progress"
 expect 1 certs "$own" retire-ca && says "not from the new CA"
 rotate renew
 for node in 1 2 3; do await serves "$node"; done
@@ -184,8 +199,26 @@ printf 'cacert = "%s"\ncert = "%s"\nkey = "%s"\n' "$own/ca.crt" "$own/admin.crt"
 expect 0 decree --config "$work/tls.toml" get rotated
 expect 0 "$bin/decreed" join --config "$work/tls.toml" --data "$work/n4" --endpoints "$DECREE_ENDPOINTS" \
   --peer-address "$(peer_address 4)" --client-address "$(client_address 4)"
-restart 4 "$own/n3"
+install_pair() { cp "$1.crt" "$work/n4.crt" && cp "$1.key" "$work/n4.key"; }
+install_pair "$own/n3"
+restart 4 "$work/n4"
 await grep "does not name the host of $(peer_address 4)" "$work/n4.log"
 await grep "a caller claims to be n4" "$work/n2.log"
-restart 4 "$own/n4"
+install_pair "$own/n4"
 await admin get rotated --endpoints "$(client_address 4)"
+install_pair "$own/n3"
+await grep "it does not name the host.*last good files stay in use" "$work/n4.log"
+
+# ---- A client whose files change while it runs ----
+cp "$foreign/admin.crt" "$foreign/admin.key" "$work"
+{
+  sleep 0.5
+  : >"$work/admin.crt"
+  sleep 1.5
+  cp "$own/admin.key" "$work"
+  cp "$foreign/admin.crt" "$work"
+  sleep 1.5
+  cp "$own/admin.crt" "$work"
+} &
+# On a slow machine the client may start only while a file is empty, which is a usage error.
+as "$work/admin" get rotated --timeout 60s >/dev/null || [ $? -eq 2 ] || fail "the client did not use the new files"
