@@ -18,7 +18,11 @@ namespace decree::rpc {
 namespace {
 
 template <typename T, auto kFree>
-using Owned = std::unique_ptr<T, decltype([](T* object) { kFree(object); })>;
+struct Deleter {
+  void operator()(T* object) const { kFree(object); }
+};
+template <typename T, auto kFree>
+using Owned = std::unique_ptr<T, Deleter<T, kFree>>;
 using Certificates = std::vector<std::shared_ptr<X509>>;
 
 Owned<BIO, BIO_free> Open(std::string_view text) {

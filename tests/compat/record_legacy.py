@@ -69,7 +69,8 @@ def write_in_session(protos, node):
     rejected = 0
     for number in [*range(2, 14), 1]:
         try:
-            call_kv(protos, node, "Put", header=header(number, 1), key=b"big", value=bytes(1 << 20), return_previous=True)
+            big = {"key": b"big", "value": bytes(1 << 20), "return_previous": True}
+            call_kv(protos, node, "Put", header=header(number, 1), **big)
         except grpc.RpcError:
             rejected += 1
     assert rejected == 4, rejected
@@ -79,7 +80,8 @@ def write_in_session(protos, node):
         call_kv(protos, node, "Put", header=header(21, 20), key=b"k/settled", value=b"never")
     request = {"header": header(22, 20), "key": b"k/session", "value": b"once"}
     call_kv(protos, node, "Put", **request)
-    call_kv(protos, node, "CompareAndSwap", header=header(23, 20), key=b"k/versions", value=b"swapped", expected_version=12)
+    swap = {"key": b"k/versions", "value": b"swapped", "expected_version": 12}
+    call_kv(protos, node, "CompareAndSwap", header=header(23, 20), **swap)
     return {"header": request["header"], "settled_number": 21}
 
 

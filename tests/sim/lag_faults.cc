@@ -144,7 +144,7 @@ bool LagFaults::Prepare(Log log, uint64_t segment_bytes) {
 
   Group ordered = Living();
   for (size_t i = ordered.size(); i > 1; --i) std::swap(ordered[i - 1], ordered[random_.Below(i)]);
-  std::ranges::stable_partition(ordered, is_voter);
+  std::stable_partition(ordered.begin(), ordered.end(), is_voter);
   std::iter_swap(ordered.begin(), std::ranges::find(ordered, Leader()));
   quorum_.assign(ordered.begin(), ordered.begin() + majority);
   spare_.assign(ordered.begin() + majority, ordered.end());
