@@ -266,9 +266,9 @@ class UnaryOperation final : public MethodOperation<Method>, private Event {
   }
 
   void Cancel() override { context_->TryCancel(); }
-  void Withdraw(const EndpointLines&) override {
-    // Without a connection, the call has not left this process.
-    if (stubs_->State() != GRPC_CHANNEL_READY) Cancel();
+  void Withdraw(const EndpointLines& lines) override {
+    // Without a connection, the call has not left this process. `Send` may not have set `stubs_` yet, on its thread.
+    if (lines.channel->Get()->State() != GRPC_CHANNEL_READY) Cancel();
   }
   void Abandon(const EndpointLines&) override { Cancel(); }
   std::unique_ptr<Operation> MakeHedge() const override { return this->template MakeHedgeAs<UnaryOperation>(); }
