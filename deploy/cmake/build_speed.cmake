@@ -14,6 +14,7 @@ add_compile_options($<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1000000>)
 
 include(CheckLinkerFlag)
 check_linker_flag(CXX -fuse-ld=mold DECREE_HAS_MOLD)
-if(DECREE_HAS_MOLD)
+# mold exports symbols that tests/thread_sanitizer.map hides, which causes false reports.
+if(DECREE_HAS_MOLD AND NOT DECREE_SANITIZE STREQUAL "thread")
   add_link_options(-fuse-ld=mold)
 endif()
