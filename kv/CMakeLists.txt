@@ -1,7 +1,7 @@
 # What a client can check before it sends a request.
 add_library(decree_kv_limits STATIC key_range.cc limits.cc)
 add_library(decree::kv_limits ALIAS decree_kv_limits)
-target_link_libraries(decree_kv_limits PUBLIC decree::paxos_base)
+target_link_libraries(decree_kv_limits PUBLIC decree::paxos_base absl::cord)
 
 add_library(decree_kv STATIC
   backup/backup_reader.cc

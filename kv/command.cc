@@ -1,5 +1,6 @@
 #include "kv/command.h"
 
+#include "kv/error_reason.h"
 #include "kv/key_range.h"
 #include "kv/sessions/legacy_sessions.h"
 #include "kv/sessions/sessions.h"
@@ -82,7 +83,7 @@ Status CheckOperation(const v1::TransactionOperation& txn) {
 
 Status CheckGuard(const v1::CommandGuard& guard) {
   const Status key = CheckKey(guard.key());
-  return key.ok() ? key : absl::InvalidArgumentError(StrCat("guard: ", key.message()));
+  return key.ok() ? key : WithPrefix("guard: ", key);
 }
 
 }  // namespace

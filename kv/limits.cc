@@ -1,16 +1,18 @@
 #include "kv/limits.h"
 
+#include "kv/error_reason.h"
+
 namespace decree::kv {
 
 Status CheckKey(std::string_view key) {
   if (key.empty()) return absl::InvalidArgumentError("the key is empty; it has 1 to 4096 bytes");
   if (key.size() <= kKeyBytesMax) return OkStatus();
-  return absl::InvalidArgumentError(StrCat("the key has ", key.size(), " bytes; the limit is ", kKeyBytesMax));
+  return TooLargeError(StrCat("the key has ", key.size(), " bytes; the limit is ", kKeyBytesMax));
 }
 
 Status CheckValue(std::string_view value) {
   if (value.size() <= kValueBytesMax) return OkStatus();
-  return absl::InvalidArgumentError(StrCat("the value has ", value.size(), " bytes; the limit is ", kValueBytesMax));
+  return TooLargeError(StrCat("the value has ", value.size(), " bytes; the limit is ", kValueBytesMax));
 }
 
 Status CheckAtMost(const char* name, size_t asked, size_t most) {

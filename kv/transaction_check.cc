@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "kv/error_reason.h"
 #include "kv/key_range.h"
 #include "kv/operations/comparison.h"
 #include "kv/operations/key_operations.h"
@@ -68,7 +69,9 @@ class TransactionCheck {
       for (size_t added = own; added < writes.size(); ++added) {
         const auto collides = [&](const Write& earlier) { return Collide(earlier, writes[added]); };
         if (std::none_of(&writes[first], &writes[own], collides)) continue;
-        return At(name, i, InvalidArgumentError("an earlier operation writes the same key; each may be written once"));
+        return At(name, i,
+                  WithReason(InvalidArgumentError("an earlier operation writes the same key; each may be written once"),
+                             ErrorReason::kDuplicateKey));
       }
     }
     return OkStatus();

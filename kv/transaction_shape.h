@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstddef>
 
+#include "kv/error_reason.h"
 #include "kv/limits.h"
 #include "paxos/base/status.h"
 
@@ -39,7 +40,7 @@ bool IsReadOnly(const Txn& txn) {
 
 // Says in which part of a transaction an error was found. `index` counts from 0.
 inline Status At(const char* list, int index, const Status& status) {
-  return status.ok() ? status : Status(status.code(), StrCat(list, " ", index + 1, ": ", status.message()));
+  return status.ok() ? status : WithPrefix(StrCat(list, " ", index + 1, ": "), status);
 }
 
 // How large a list of operations is, with all that is nested in it.
@@ -66,7 +67,8 @@ struct ListSize {
 template <typename Txn>
 Status CheckShape(const Txn& txn) {
   const auto exceeds = [](size_t count, const char* what, size_t most) {
-    return absl::InvalidArgumentError(StrCat("the transaction has ", count, what, "; the limit is ", most));
+    return WithReason(absl::InvalidArgumentError(StrCat("the transaction has ", count, what, "; the limit is ", most)),
+                      ErrorReason::kTooManyOperations);
   };
   size_t compares = txn.compares().size();
   for (const auto* list : {&txn.then(), &txn.otherwise()}) {

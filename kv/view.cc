@@ -4,6 +4,7 @@
 
 #include <glog/logging.h>
 
+#include "kv/error_reason.h"
 #include "kv/keys/key_codec.h"
 #include "kv/keys/record_reader.h"
 #include "kv/result.h"
@@ -37,11 +38,14 @@ std::optional<KeyRecord> View::Get(std::string_view key) const {
 
 Status View::CheckReadable(uint64_t revision) const {
   if (revision > state_.revision) {
-    return absl::OutOfRangeError(StrCat("revision ", revision, " is not made yet; the newest is ", state_.revision));
+    return WithReason(
+        absl::OutOfRangeError(StrCat("revision ", revision, " is not made yet; the newest is ", state_.revision)),
+        ErrorReason::kFutureRevision);
   }
   if (revision < state_.oldest) {
-    return absl::OutOfRangeError(
-        StrCat("revision ", revision, " was compacted; the oldest that can be read is ", state_.oldest));
+    return WithReason(absl::OutOfRangeError(StrCat("revision ", revision,
+                                                   " was compacted; the oldest that can be read is ", state_.oldest)),
+                      ErrorReason::kCompacted);
   }
   return OkStatus();
 }

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "decree/client.h"
-#include "rpc/legacy_status.h"
+#include "rpc/common/legacy_status.h"
 
 namespace decree::rpc {
 namespace {

@@ -26,14 +26,14 @@
 #include "bench/load/workload.h"
 #include "decree/client.h"
 #include "kv/limits.h"
-#include "rpc/loop/grpc_process.h"
-#include "rpc/options/arguments.h"
-#include "rpc/options/checks.h"
-#include "rpc/options/layered_options.h"
-#include "rpc/options/read_option.h"
-#include "rpc/options/tls_flags.h"
-#include "rpc/read_modes.h"
-#include "rpc/version.h"
+#include "rpc/common/grpc_process.h"
+#include "rpc/common/options/arguments.h"
+#include "rpc/common/options/checks.h"
+#include "rpc/common/options/layered_options.h"
+#include "rpc/common/options/read_option.h"
+#include "rpc/common/options/tls_flags.h"
+#include "rpc/common/read_modes.h"
+#include "rpc/common/version.h"
 
 namespace decree::bench {
 namespace {

@@ -16,7 +16,7 @@
 #include "decree/v1/admin.grpc.pb.h"
 #include "decree/v1/kv.grpc.pb.h"
 #include "rpc/client/core/pipeline.h"
-#include "rpc/failure.h"
+#include "rpc/common/grpc_status.h"
 
 namespace decree::bench {
 namespace {

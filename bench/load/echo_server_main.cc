@@ -11,11 +11,11 @@
 
 #include "decree/v1/echo.pb.h"
 #include "paxos/base/posix_clock.h"
-#include "rpc/channel_arguments.h"
+#include "rpc/common/channel_arguments.h"
+#include "rpc/common/grpc_process.h"
 #include "rpc/loop/event_loop.h"
-#include "rpc/loop/grpc_process.h"
-#include "rpc/loop/unary_call.h"
-#include "rpc/port/port.h"
+#include "rpc/transport/port.h"
+#include "rpc/transport/unary_call.h"
 
 namespace decree::bench {
 namespace {
@@ -36,7 +36,7 @@ int Main(int argc, char** argv) {
   rpc::EventLoop loop(clock);
   rpc::Budget answers(loop, {});
   rpc::Port port(loop, answers, {.address = argv[1], .message_bytes_max = rpc::kClientMessageBytesMax});
-  rpc::OfferUnary<v1::EchoRequest, v1::EchoResponse>(port.methods(), "/decree.v1.Echo/Echo", nullptr,
+  rpc::OfferUnary<v1::EchoRequest, v1::EchoResponse>(port.methods(), {.path = "/decree.v1.Echo/Echo"}, nullptr,
                                                      [](const auto& call) { call->Finish(); });
   Status status = port.Bind();
   if (status.ok()) status = port.Serve();

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "rpc/channel_arguments.h"
-#include "rpc/tls_files.h"
+#include "rpc/common/channel_arguments.h"
+#include "rpc/common/tls_files.h"
 
 namespace decree::bench {
 namespace {

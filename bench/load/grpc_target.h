@@ -14,7 +14,7 @@
 
 #include "bench/load/target.h"
 #include "paxos/base/posix_clock.h"
-#include "rpc/loop/event.h"
+#include "rpc/common/event.h"
 
 namespace decree::bench {
 

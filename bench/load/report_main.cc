@@ -7,7 +7,7 @@
 #include <CLI/CLI.hpp>
 
 #include "bench/load/comparison.h"
-#include "rpc/options/arguments.h"
+#include "rpc/common/options/arguments.h"
 
 namespace decree::bench {
 namespace {

@@ -46,6 +46,8 @@ constexpr std::array kNames = {
     std::pair{PlantedBug::kDisputedStateCopied, "disputed-state-copied"},
     std::pair{PlantedBug::kUnreadableLogCounts, "unreadable-log-counts"},
     std::pair{PlantedBug::kFetchIgnoresFullDisk, "fetch-ignores-full-disk"},
+    std::pair{PlantedBug::kLostWriteResent, "lost-write-resent"},
+    std::pair{PlantedBug::kLostWriteForgotten, "lost-write-forgotten"},
 };
 
 }  // namespace

@@ -47,6 +47,8 @@ enum class PlantedBug {
   kDisputedStateCopied,       // A node sends snapshots while its state is disputed.
   kUnreadableLogCounts,       // A peer's log keeps a snapshot away even if every fetch from it fails.
   kFetchIgnoresFullDisk,      // A node spends its disk reserve on catching up.
+  kLostWriteResent,           // A forwarded write without a session is sent again after its stream broke.
+  kLostWriteForgotten,        // A resent write is reported as not executed, although its first copy may be.
 };
 
 #ifdef DECREE_PLANTED_BUGS

@@ -5,6 +5,7 @@ add_library(decree_paxos_core STATIC
   alarm_board.cc
   copy_watch.cc
   first_meeting.cc
+  integrity_monitor.cc
   invariants.cc
   leader/election.cc
   leader/leadership.cc

@@ -120,10 +120,8 @@ void CopyWatch::CheckOwn(NodeId from, const DirectoryAges& known) {
       from.value(), " ", memory, Remedy(self_.node));
 }
 
-bool CopyWatch::TakeRefusal(const std::string& text) {
-  if (text != Refusal(self_.node)) return false;
-  if (own_problem_.empty()) own_problem_ = text;
-  return true;
+void CopyWatch::OnRefused() {
+  if (own_problem_.empty()) own_problem_ = Refusal(self_.node);
 }
 
 std::string CopyWatch::CheckOther(NodeId node, Life life, const DirectoryAge& claimed) {

@@ -54,8 +54,8 @@ class CopyWatch {
   // What another node knows of this one's directory, whether or not either knows the other as a member: while this node
   // was away all may have been replaced. `OwnProblem` has the result.
   void CheckOwn(NodeId from, const DirectoryAges& known);
-  // Another member has refused this process, in these words; false if they are none of `Refusal`.
-  bool TakeRefusal(const std::string& text);
+  // Another member has refused this process, because it runs on an old copy.
+  void OnRefused();
   // What another member knows, its own directory included. Returns what is wrong with that one, in words for the
   // operator; empty if nothing is.
   std::string OnReport(const Envelope& envelope, const StateReport& report, const Configuration& configuration);
@@ -72,6 +72,7 @@ class CopyWatch {
 
   // This process of another member runs on an old copy, or was replaced by another process; `Refusal` says so to it.
   bool IsRefused(NodeId node, Life life) const;
+  // Nodes before version 0.9.0 recognise the refusal by these exact words.
   static std::string Refusal(NodeId node);
   // Members that ran on an old copy when they were last heard.
   const std::set<NodeId>& found_out() const { return found_out_; }

@@ -13,18 +13,8 @@
 namespace decree::paxos {
 namespace {
 
-constexpr int kConflictEverySeconds = 10;
 // Who was not heard for so long may never come back.
 constexpr Duration kLostAfter = Seconds(60);
-// Until then it may turn out which state a majority has.
-constexpr Duration kDisputedFor = Seconds(5);
-
-std::string HasProof(NodeId self) {
-  return StrCat(
-      "this node has proof that a rule of the protocol was broken: it knows another value to be chosen than "
-      "others do. Once it is clear that it is the one that is wrong, replace it (`decreed join --replace n",
-      self.value(), "`)");
-}
 
 // What a node of this cluster may say whom the configuration here does not name. It may have been added, or removed,
 // by an entry that is not known here yet: two who have not heard of each other must not be half a quorum each for ever
@@ -51,8 +41,7 @@ Replica::Replica(const Options& options, const Identity& self, const RecoveredSt
       configured_since_(now),
       outbox_(self),
       meeting_(self, recovered, now),
-      copies_(self, recovered),
-      alarms_(self.node, recovered.notes.alarms),
+      integrity_(self, recovered, configuration_, outbox_, now),
       acceptor_(options, recovered, RefusePromisesUntil(recovered, now)),
       learner_(options, recovered, acceptor_),
       supply_(options, acceptor_),
@@ -60,7 +49,6 @@ Replica::Replica(const Options& options, const Identity& self, const RecoveredSt
       election_(options, random, now),
       contact_(options, self.node),
       reads_(options),
-      states_({.slot = recovered.has_state ? recovered.applied : kNoSlot, .digest = recovered.digest}, now),
       started_(now),
       noticed_(recovered.chosen_index),
       applied_(recovered.applied),
@@ -71,15 +59,13 @@ Replica::Replica(const Options& options, const Identity& self, const RecoveredSt
   configuration_.NoteIncarnations(meeting_.roster());
   if (configuration_.next_id != kNoNode) configured_at_ = recovered.chosen_index;
   for (const Vote& vote : recovered.votes) NoteNeededSlots(vote.slot, *vote.entry, vote.ballot);
-  if (alarms_.WasRaisedHere(AlarmKind::kTwoValues)) halted_ = HasProof(self.node);
-  if (!copies_.OwnProblem().empty()) halted_ = must_end_ = copies_.OwnProblem();
 }
 
 // ---- Inputs ----
 
 void Replica::OnMessage(const Envelope& envelope, Time now, Output& out) {
   BeginInput(now, out);
-  if (configuration_.Find(envelope.from) == nullptr) copies_.OnStranger(envelope.from);
+  if (configuration_.Find(envelope.from) == nullptr) integrity_.OnStranger(envelope.from);
   if (const char* const reason = WhyIgnored(envelope)) {
     VLOG(2) << "dropped: " << envelope << " reason=\"" << reason << '"';
   } else {
@@ -92,7 +78,7 @@ void Replica::OnMessage(const Envelope& envelope, Time now, Output& out) {
 
 void Replica::OnTick(Time now, Output& out) {
   BeginInput(now, out);
-  if (has_begun() && now >= states_.report_at()) SendStateReport(now, out);
+  if (has_begun() && now >= states().report_at()) SendStateReport(now, out);
   if (is_halted()) return EndInput(now, out);
   meeting_.OnTick(options_.heartbeat, now, outbox_);
   if (has_begun()) AskAboutCopies(now);
@@ -109,7 +95,7 @@ void Replica::OnDurable(Ticket ticket, Time now, Output& out) {
   last_write_took_ = now - std::min(now, WritingSince());
   outbox_.OnDurable(ticket);
   last_durable_at_ = now;
-  copies_.OnDurable(acceptor_.DurablePromise(outbox_), log_group_);
+  integrity_.OnDurable(acceptor_.DurablePromise(outbox_), log_group_);
   EndInput(now, out);
 }
 
@@ -125,7 +111,7 @@ void Replica::OnApplied(const StateDigest& state, Time now, Output& out) {
   CHECK_LE(state.slot, learner_.emitted());
   applied_ = state.slot;
   unapplied_since_ = kTimeNever;
-  states_.OnApplied(state);
+  integrity_.OnApplied(state);
   reads_.stamps().OnApplied(applied_);
   DropTail();
   EndInput(now, out);
@@ -149,7 +135,7 @@ void Replica::OnLogRead(const LogRead& read, std::vector<SlotEntry> entries, Tim
 ProposeResult Replica::Propose(ProposalId id, CommandBytes command, Time deadline, Room needed) {
   if (!leadership_ || proposer_.is_closed()) return ProposeResult::kNotLeader;
   if (command.size() > options_.command_bytes_max) return ProposeResult::kTooLarge;
-  if (alarms_.StopsWrites()) return ProposeResult::kAlarm;
+  if (alarms().StopsWrites()) return ProposeResult::kAlarm;
   if (FindFullDisk(needed).has_value()) {
     RARE_CASE("a proposal was refused because no quorum has room for it");
     return ProposeResult::kDiskFull;
@@ -166,7 +152,7 @@ ProposeResult Replica::Propose(ProposalId id, CommandBytes command, Time deadlin
 
 Time Replica::WantsCommandsAt() const {
   if (!leadership_ || pending_bytes() >= options_.batch_bytes_max) return kTimeNever;
-  const bool refuses = proposer_.is_closed() || alarms_.StopsWrites() || FindFullDisk(Room::kForAll).has_value();
+  const bool refuses = proposer_.is_closed() || alarms().StopsWrites() || FindFullDisk(Room::kForAll).has_value();
   return refuses ? Time::min() : proposer_.FreeSlotAt(chosen_index());
 }
 
@@ -200,11 +186,11 @@ const char* Replica::WhyIgnored(const Envelope& envelope) const {
     return nullptr;
   }
   if (!has_begun() && !std::holds_alternative<Introduction>(envelope.message)) return "the members have not met";
-  if (!copies_.has_asked() && !std::holds_alternative<Introduction>(envelope.message) &&
+  if (!copies().has_asked() && !std::holds_alternative<Introduction>(envelope.message) &&
       !IsForStrangers(envelope.message)) {
     return "this node may not vote yet";
   }
-  if (copies_.IsRefused(envelope.from, envelope.from_life) && !std::holds_alternative<StateReport>(envelope.message)) {
+  if (copies().IsRefused(envelope.from, envelope.from_life) && !std::holds_alternative<StateReport>(envelope.message)) {
     return "from a node on an old copy of its directory";
   }
   if (has_begun() && member->incarnation != envelope.from_incarnation && !IsPlanted(PlantedBug::kWipedNodeLetIn)) {
@@ -268,7 +254,10 @@ void Replica::BeginInput(Time now, Output& out) {
 void Replica::EndInput(Time now, Output& out) {
   do {
     while (const std::optional<Envelope> own = outbox_.TakeLoopback()) Dispatch(*own, now, out);
-    if (const auto conflict = acceptor_.TakeConflict()) OnConflict(*conflict, now, out);
+    if (const auto conflict = acceptor_.TakeConflict()) {
+      integrity_.OnConflict(*conflict, out);
+      StopIfHalted(now, out);
+    }
     AdvanceChosen(now, out);
     TryToLead(now);
     if (MayFetch()) learner_.FetchMissing(now, outbox_);
@@ -277,7 +266,7 @@ void Replica::EndInput(Time now, Output& out) {
   } while (outbox_.HasLoopback());
   learner_.NoteChosenIndex(outbox_);
   // What follows may not be for this program to understand.
-  if (must_end_.empty()) learner_.EmitDurable(outbox_, out);
+  if (!integrity_.must_exit()) learner_.EmitDurable(outbox_, out);
   if (learner_.emitted() > applied_) unapplied_since_ = std::min(unapplied_since_, now);
   outbox_.Drain(now, out);
 }
@@ -306,7 +295,7 @@ bool Replica::MayLearn() const {
 bool Replica::HasSpaceToFetch() const {
   if (acceptor_.disk().room > Room::kNone || IsPlanted(PlantedBug::kFetchIgnoresFullDisk)) return true;
   // A member that this node has not heard of may need its promise.
-  const bool misses_member = leader_ == kNoNode && copies_.HasMissedAddition(configuration_);
+  const bool misses_member = leader_ == kNoNode && copies().HasMissedAddition(configuration_);
   return candidature_.has_value() || misses_member || chosen_index() < needed_slot_;
 }
 
@@ -317,61 +306,22 @@ void Replica::NoteNeededSlots(Slot slot, const Entry& entry, Ballot ballot) {
   if (slot.value() > allowed_lag) needed_slot_ = std::max(needed_slot_, Slot(slot.value() - allowed_lag));
 }
 
-void Replica::OnConflict(const ValueConflict& conflict, Time now, Output& out) {
-  if (!conflict.IsProof() && !conflict.other_under.IsNone()) {
-    const bool is_lowest =
-        !refused_.has_value() || conflict.other_under != refused_->other_under || conflict.slot < refused_->slot;
-    if (is_lowest) refused_ = conflict;
-    // A late Accept does so in a healthy cluster.
-    LOG_EVERY_T(INFO, kConflictEverySeconds) << "n" << self_.node << ": " << Describe(conflict);
-    return;
-  }
-  out.problems.push_back(Describe(conflict));
-  if (!conflict.IsProof()) return;
-  alarms_.Raise(AlarmKind::kTwoValues, conflict.slot);
-  KeepNotes();
-  Halt(StrCat(HasProof(self_.node), ". ", Describe(conflict)), now, out);
-}
-
-void Replica::CheckAnnounced(Ballot ballot, Slot chosen_index, Time now, Output& out) {
-  if (!refused_.has_value() || refused_->other_under != ballot || refused_->slot > chosen_index) return;
-  ValueConflict conflict = *std::exchange(refused_, std::nullopt);
-  conflict.is_announced = true;
-  OnConflict(conflict, now, out);
-}
-
-void Replica::Halt(std::string reason, Time now, Output& out) {
-  if (is_halted()) return;
-  halted_ = StrCat(reason, ". This node votes and serves no more, and keeps its data");
-  LOG(ERROR) << "n" << self_.node << ": " << halted_;
+void Replica::StopIfHalted(Time now, Output& out) {
+  if (!integrity_.TakeHalt()) return;
   if (role() != Role::kFollower) StepDown("halted", now, out);
   ForgetLeader("halted", out);
 }
 
-void Replica::End(const std::string& reason, Time now, Output& out) {
-  must_end_ = reason;
-  Halt(reason, now, out);
-}
-
-void Replica::EndAsOldCopy(Time now, Output& out) {
-  if (!must_end_.empty()) return;
-  end_noted_ = outbox_.Persist(Notes());
-  End(copies_.OwnProblem(), now, out);
-}
-
-void Replica::OnRefused(const std::string& reason, Time now, Output& out) {
+void Replica::OnRefused(const Rejection& rejection, Time now, Output& out) {
   BeginInput(now, out);
-  if (copies_.TakeRefusal(reason)) {
-    EndAsOldCopy(now, out);
-  } else {
-    End(reason, now, out);
-  }
+  integrity_.OnRejection(rejection);
+  StopIfHalted(now, out);
   EndInput(now, out);
 }
 
 std::vector<std::string> Replica::Obstacles() const {
-  if (is_halted()) return {halted_};
-  if (alarms_.IsRaisedHere(AlarmKind::kWrongState)) return {"its state differs from that of most others"};
+  if (is_halted()) return {integrity_.halt_reason()};
+  if (integrity_.is_quarantined()) return {"its state differs from that of most others"};
   if (!learner_.has_state()) {
     return {
         "it has given up its state, as an operator has asked or a full disk requires; it only votes until it has taken "
@@ -408,12 +358,12 @@ Duration Replica::LeaseLeft(Time now) const {
 
 Time Replica::NextDeadline() const {
   // What it knows of alarms must get to the others.
-  const Time report_at = has_begun() ? states_.report_at() : kTimeNever;
+  const Time report_at = has_begun() ? states().report_at() : kTimeNever;
   if (is_halted()) return report_at;
   Time next = std::min({report_at, meeting_.NextDeadline(), proposer_.NextDeadline()});
   if (MayFetch()) next = std::min(next, learner_.NextDeadline());
   next = std::min(next, leadership_ ? leadership_->NextDeadline() : election_.deadline());
-  if (has_begun()) next = std::min(next, copies_.NextDeadline());
+  if (has_begun()) next = std::min(next, copies().NextDeadline());
   if (FollowsAnother()) next = std::min(next, reads_.NextRoundAt());
   return std::min(next, reads_.AskedUntil());
 }
@@ -433,21 +383,21 @@ void Replica::OnIntroduction(const Envelope& envelope, const Introduction& intro
 StateReport Replica::MakeStateReport() const {
   StateReport report;
   if (!is_halted()) {
-    if (learner_.has_state()) report = states_.Report();
+    if (learner_.has_state()) report = states().Report();
     report.held = learner_.held();
     if (!learner_.has_state()) report.supplies = chosen_index();
     report.trim_point = acceptor_.trim_point();
   }
   report.withholds_snapshots = !MaySendSnapshot();
-  report.ages = copies_.Ages();
-  report.alarms = alarms_.alarms();
+  report.ages = copies().Ages();
+  report.alarms = alarms().alarms();
   report.speaks = options_.speaks.number;
   report.next_id = configuration_.NextId();
   return report;
 }
 
 void Replica::AskAboutCopies(Time now) {
-  const std::vector<NodeId> members = copies_.ToAsk(configuration_, options_.heartbeat, now);
+  const std::vector<NodeId> members = integrity_.ToAsk(options_.heartbeat, now);
   if (members.empty()) return;
   StateReport question = MakeStateReport();
   question.asks = true;
@@ -455,58 +405,30 @@ void Replica::AskAboutCopies(Time now) {
 }
 
 void Replica::SendStateReport(Time now, Output& out) {
-  states_.OnReported(now);
+  integrity_.OnReported(now);
   if (!is_halted()) {
-    JudgeStates(now, out);
+    if (integrity_.JudgeState(applied_, now) && role() != Role::kFollower) StepDown("wrong_state", now, out);
     RaiseLevelInTime(now, out);
   }
   const StateReport report = MakeStateReport();
   for (const Member& member : configuration_.members) {
     if (member.id != self_.node) outbox_.Send(member.id, Life(), report);
   }
-  KeepNotes();
-}
-
-void Replica::KeepNotes() {
-  const bool have_ages_changed = copies_.TakeChange(configuration_);
-  if (!alarms_.TakeChange() && !have_ages_changed) return;
-  outbox_.Persist(Notes());
-}
-
-NotesRecord Replica::Notes() const {
-  return {.ages = copies_.others(), .alarms = alarms_.alarms(), .is_old_copy = !copies_.OwnProblem().empty()};
-}
-
-void Replica::JudgeStates(Time now, Output& out) {
-  const StateComparison::Verdict verdict = states_.Judge(self_.node, configuration_);
-  if (verdict != StateComparison::Verdict::kDisputed) disputed_since_ = kTimeNever;
-  if (verdict == StateComparison::Verdict::kRight) return;
-  if (verdict == StateComparison::Verdict::kDisputed) {
-    // Others may just not have said yet what theirs is.
-    disputed_since_ = std::min(disputed_since_, now);
-    if (now >= disputed_since_ + kDisputedFor) alarms_.Raise(AlarmKind::kDisputedState, applied_);
-    return;
-  }
-  alarms_.Raise(AlarmKind::kWrongState, applied_);
-  if (role() != Role::kFollower) StepDown("wrong_state", now, out);
+  integrity_.PersistChanges();
 }
 
 void Replica::ClearAlarms(Time now, Output& out) {
   BeginInput(now, out);
-  alarms_.Clear();
+  integrity_.ClearAlarms();
   if (has_begun()) SendStateReport(now, out);
   EndInput(now, out);
 }
 
 void Replica::OnStateReport(const Envelope& envelope, const StateReport& report, Time now, Output& out) {
-  copies_.CheckOwn(envelope.from, report.ages);
-  if (!copies_.OwnProblem().empty()) return EndAsOldCopy(now, out);
+  if (!integrity_.CheckOwnDirectory(envelope.from, report)) return StopIfHalted(now, out);
   if (!has_begun()) return;
-  if (std::string problem = copies_.OnReport(envelope, report, configuration_); !problem.empty()) {
-    out.problems.push_back(std::move(problem));
-  }
-  alarms_.Merge(report.alarms);
-  const bool is_refused = copies_.IsRefused(envelope.from, envelope.from_life);
+  integrity_.OnReport(envelope, report, out);
+  const bool is_refused = copies().IsRefused(envelope.from, envelope.from_life);
   if (report.asks || is_refused) outbox_.Send(envelope.from, envelope.from_life, MakeStateReport());
   if (is_refused || is_halted()) return;
   // Who is no member here learns from this node that it was removed, or this node from it that it was added. Each may
@@ -522,7 +444,7 @@ void Replica::OnStateReport(const Envelope& envelope, const StateReport& report,
                           .speaks = report.speaks,
                           .heard = now};
   learner_.OnReport(envelope.from, envelope.from_life, report, now);
-  states_.OnReport(envelope.from, report);
+  integrity_.CompareState(envelope.from, report);
 }
 
 Slot Replica::HeldByOthers(Time now) const {
@@ -625,14 +547,6 @@ void Replica::OnFetchAnswer(const Envelope& envelope, const FetchAnswer& answer,
 
 // ---- Snapshots ----
 
-bool Replica::MaySendSnapshot() const {
-  if (!has_good_state()) return false;
-  if (states_.IsConfirmed(self_.node, configuration_) || IsPlanted(PlantedBug::kDisputedStateCopied)) return true;
-  // The alarm outlasts a restart, which forgets the comparisons.
-  return states_.Judge(self_.node, configuration_) == StateComparison::Verdict::kRight &&
-         !alarms_.IsRaisedHere(AlarmKind::kDisputedState);
-}
-
 void Replica::OnSnapshotRequest(const Envelope& envelope, const SnapshotRequest& request, Output& out) {
   const SnapshotRead read{.to = envelope.from, .life = envelope.from_life, .request = request};
   if (MaySendSnapshot()) {
@@ -665,7 +579,7 @@ void Replica::OnInstalled(const InstalledState& installed, Time now, Output& out
   if (candidature_) StepDown("state_replaced", now, out);
   acceptor_.OnInstalled(slot);
   learner_.OnInstalled(slot);
-  states_.OnInstalled(installed.state);
+  integrity_.OnInstalled(installed.state);
   noticed_ = applied_ = slot;
   unapplied_since_ = kTimeNever;
   log_time_ = std::max(log_time_, installed.log_time);

@@ -17,15 +17,13 @@
 #include "paxos/base/random.h"
 #include "paxos/base/time.h"
 #include "paxos/core/acceptor/acceptor.h"
-#include "paxos/core/alarm_board.h"
-#include "paxos/core/copy_watch.h"
 #include "paxos/core/first_meeting.h"
+#include "paxos/core/integrity_monitor.h"
 #include "paxos/core/leader/election.h"
 #include "paxos/core/leader/leadership.h"
 #include "paxos/core/leader/quorum_contact.h"
 #include "paxos/core/leader/reads.h"
 #include "paxos/core/learner/learner.h"
-#include "paxos/core/learner/state_comparison.h"
 #include "paxos/core/learner/supply.h"
 #include "paxos/core/proposer/proposer.h"
 #include "paxos/core/protocol/command_bytes.h"
@@ -51,6 +49,8 @@ class Replica {
  public:
   // `options` and `recovered` have been validated. `random` drives the election timeouts only.
   Replica(const Options& options, const Identity& self, const RecoveredState& recovered, Random random, Time now);
+  Replica(const Replica&) = delete;
+  Replica& operator=(const Replica&) = delete;
 
   // ---- Inputs ----
 
@@ -116,7 +116,7 @@ class Replica {
   // kFailedPrecondition if the members who are there could not go on, with what to do about it.
   Status ChangeMembers(const MemberChange& change, bool accepts_risk, Time now, Output& out);
   // Another member wants nothing to do with this process, and says why.
-  void OnRefused(const std::string& reason, Time now, Output& out);
+  void OnRefused(const Rejection& rejection, Time now, Output& out);
   // An operator has seen to all alarms. The others hear of it within a second or so.
   void ClearAlarms(Time now, Output& out);
   // The same errors, and changes nothing.
@@ -148,29 +148,29 @@ class Replica {
   // Neither promises nor votes before it has (rule 10).
   bool has_begun() const { return meeting_.has_begun(); }
   const FirstMeeting& meeting() const { return meeting_; }
-  const AlarmBoard& alarms() const { return alarms_; }
+  const AlarmBoard& alarms() const { return integrity_.alarms(); }
   // It has taken part, and never will again: it can prove that a rule was broken, or is no member.
-  bool is_halted() const { return !halted_.empty(); }
+  bool is_halted() const { return integrity_.is_halted(); }
   // Whether this node takes part in the protocol.
   bool takes_part() const { return has_begun() && !is_halted(); }
   // Whether it promises and votes: it has asked the others whether its directory is an old copy.
-  bool may_vote() const { return takes_part() && copies_.has_asked(); }
+  bool may_vote() const { return takes_part() && copies().has_asked(); }
   // How far the directories of the members have come, this node's own included.
-  DirectoryAges AgesOfDirectories() const { return copies_.Ages(); }
+  DirectoryAges AgesOfDirectories() const { return copies().Ages(); }
   // Members that ran on an old copy when they were last heard, and have to be replaced.
-  const std::set<NodeId>& OldCopies() const { return copies_.found_out(); }
-  // Why this process of another node is not listened to; empty if it is.
-  std::string WhyRefused(NodeId node, Life life) const;
+  const std::set<NodeId>& OldCopies() const { return copies().found_out(); }
+  // Why this process of another node is not listened to; nothing if it is.
+  std::optional<Rejection> WhyRefused(NodeId node, Life life) const;
   // Why this process must end, with what to do: its directory went back in time, or the cluster uses what it does not
   // understand. Empty if it need not, or not yet: the directory says so first, to all processes after this one.
-  std::string WhyItMustEnd() const { return outbox_.IsDurable(end_noted_) ? must_end_ : ""; }
+  std::string WhyItMustEnd() const { return integrity_.DurableExitReason(); }
   // Whether it may serve anything, stale reads included.
   bool may_serve() const { return takes_part() && has_good_state(); }
   // Whether this node is behind, and does not catch up because its disk is full.
   bool IsHeldBackByDisk() const { return !HasSpaceToFetch() && learner_.target() > chosen_index(); }
   // Why it may not; one line each, with what to do about it.
   std::vector<std::string> Obstacles() const;
-  const StateComparison& states() const { return states_; }
+  const StateComparison& states() const { return integrity_.states(); }
   // No other member that was heard of lately will ask for a slot up to here.
   Slot HeldByOthers(Time now) const;
   // It follows nobody and hears no quorum: whatever must be fresh is better asked of another node. Never true of
@@ -258,14 +258,8 @@ class Replica {
   bool HasSpaceToFetch() const;
   // Records how far this node must catch up to vote for this entry, or to act on it.
   void NoteNeededSlots(Slot slot, const Entry& entry, Ballot ballot);
-  void OnConflict(const ValueConflict& conflict, Time now, Output& out);
-  // Proof, if the leader of this ballot has proposed another value for a slot that it announces here.
-  void CheckAnnounced(Ballot ballot, Slot chosen_index, Time now, Output& out);
-  void Halt(std::string reason, Time now, Output& out);
-  // For this process, but not for the directory.
-  void End(const std::string& reason, Time now, Output& out);
-  // For all processes on this directory.
-  void EndAsOldCopy(Time now, Output& out);
+  // Gives up this node's role if the integrity monitor has just halted it.
+  void StopIfHalted(Time now, Output& out);
   // Else it has halted: the directory, or this process, has no part in it.
   bool MayGoOnUnder(const Configuration& configuration, Time now, Output& out);
   void TakeConfiguration(Slot slot, const Entry& entry, Time now, Output& out);
@@ -282,15 +276,10 @@ class Replica {
   void DropTail();
   StateReport MakeStateReport() const;
   void SendStateReport(Time now, Output& out);
-  // Notices whether this node's state, or another's, went wrong.
-  void JudgeStates(Time now, Output& out);
   // The state machine has a state, and nobody doubts it.
-  bool has_good_state() const { return learner_.has_state() && !alarms_.IsRaisedHere(AlarmKind::kWrongState); }
-  // A copy of a disputed state would count as a second witness for it, so none is sent (rule 10).
-  bool MaySendSnapshot() const;
-  // Writes down what this node has to remember of the cluster, if that has changed.
-  void KeepNotes();
-  NotesRecord Notes() const;
+  bool has_good_state() const { return learner_.has_state() && !integrity_.is_quarantined(); }
+  bool MaySendSnapshot() const { return learner_.has_state() && integrity_.MayCopyState(); }
+  const CopyWatch& copies() const { return integrity_.copies(); }
   // Whether this node's directory is an old copy, as all must know before it votes.
   void AskAboutCopies(Time now);
 
@@ -350,8 +339,7 @@ class Replica {
 
   Outbox outbox_;
   FirstMeeting meeting_;
-  CopyWatch copies_;
-  AlarmBoard alarms_;
+  IntegrityMonitor integrity_;
   Group log_group_;
   Acceptor acceptor_;
   Learner learner_;
@@ -360,7 +348,6 @@ class Replica {
   Election election_;
   QuorumContact contact_;
   Reads reads_;
-  StateComparison states_;
   struct Holding {
     Slot held;     // see Learner::held
     Slot applied;  // its state is that after this slot
@@ -377,14 +364,9 @@ class Replica {
   Slot needed_slot_;  // slots up to here are fetched even if the disk is full
   Time last_durable_at_ = Time::min();
   Duration last_write_took_ = Duration::zero();
-  Time unapplied_since_ = kTimeNever;     // if something that was handed out is not applied
-  LogTime log_time_;                      // the highest of all chosen entries
-  std::optional<ValueConflict> refused_;  // under the newest ballot, at its lowest slot
-  std::string halted_;                    // why this node does nothing more; empty if all is well
-  std::string must_end_;                  // why its process must end; then it has halted, too
-  Ticket end_noted_;                      // in the log
-  Time disputed_since_ = kTimeNever;      // some states differ, and no majority is known to agree
-  Time more_spoken_since_ = kTimeNever;   // by all members, than the configuration's level
+  Time unapplied_since_ = kTimeNever;    // if something that was handed out is not applied
+  LogTime log_time_;                     // the highest of all chosen entries
+  Time more_spoken_since_ = kTimeNever;  // by all members, than the configuration's level
   NodeId leader_;
   Ballot leader_ballot_;
   Predecessor predecessor_;

@@ -173,7 +173,8 @@ void Replica::FollowLeader(const Envelope& envelope, Ballot ballot, Slot chosen_
   // The acceptor has let the ballot pass, so it is the highest that counts; `leader_ballot_` may be
   // higher, of an attempt to lead that our own acceptor refused.
   if (leader == self_.node) return;
-  CheckAnnounced(ballot, chosen_index, now, out);
+  integrity_.OnAnnounced(ballot, chosen_index, out);
+  StopIfHalted(now, out);
   if (is_halted()) return;
   if (role() != Role::kFollower) StepDown("higher_ballot", now, out);
   if (leader_ != leader || leader_ballot_ != ballot) {

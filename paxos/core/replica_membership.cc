@@ -155,22 +155,23 @@ bool Replica::IsConfigurationSettled() const {
   return static_cast<uint32_t>(knowing) >= configuration_.LeaseQuorum();
 }
 
-std::string Replica::WhyRefused(NodeId node, Life life) const {
-  if (copies_.IsRefused(node, life)) return CopyWatch::Refusal(node);
+std::optional<Rejection> Replica::WhyRefused(NodeId node, Life life) const {
+  if (copies().IsRefused(node, life)) return Rejection{Rejection::Reason::kOldDirectory, CopyWatch::Refusal(node)};
   // Its successor may be where this node looks for it, so that it hears nothing else from here.
   const bool had_time = last_input_ - configured_since_ > kFarewell;
-  return had_time && configuration_.IsFormer(node) && IsConfigurationSettled() ? RemovalNotice(node) : "";
+  if (!had_time || !configuration_.IsFormer(node) || !IsConfigurationSettled()) return std::nullopt;
+  return Rejection{Rejection::Reason::kRemoved, RemovalNotice(node)};
 }
 
 bool Replica::MayGoOnUnder(const Configuration& configuration, Time now, Output& out) {
   const Member* const self = configuration.Find(self_.node);
   if (self != nullptr && self->incarnation != self_.incarnation) {
-    Halt(StrCat("the cluster's configuration names another incarnation of n", self_.node.value(),
-                ": this directory was formatted anew, and may not be used under this id"),
-         now, out);
+    integrity_.Halt(StrCat("the cluster's configuration names another incarnation of n", self_.node.value(),
+                           ": this directory was formatted anew, and may not be used under this id"));
   } else if (configuration.level.number > options_.speaks.number) {
-    End(std::string(NeedsNewerVersion(configuration.level).message()), now, out);
+    integrity_.Exit(std::string(NeedsNewerVersion(configuration.level).message()));
   }
+  StopIfHalted(now, out);
   return !is_halted();
 }
 

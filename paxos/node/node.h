@@ -98,7 +98,7 @@ class Node {
   Status ChangeMembers(const MemberChange& change, bool accepts_risk);
   Status CheckChange(const MemberChange& change, bool accepts_risk) const;
   // See Replica::OnRefused.
-  void OnRefused(const std::string& reason) { replica_.OnRefused(reason, clock_.Now(), out_); }
+  void OnRefused(const Rejection& rejection) { replica_.OnRefused(rejection, clock_.Now(), out_); }
   // See Replica::ClearAlarms.
   void ClearAlarms() { replica_.ClearAlarms(clock_.Now(), out_); }
 

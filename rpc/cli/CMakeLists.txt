@@ -32,5 +32,5 @@ set_target_properties(decree_cli PROPERTIES UNITY_BUILD_BATCH_SIZE 30)
 
 add_executable(decree decree_main.cc syntax/arguments.cc syntax/cluster_commands.cc syntax/file_commands.cc
   syntax/key_commands.cc)
-target_link_libraries(decree PRIVATE decree_cli decree::grpc_process decree::options decree::rpc_tls decree::steady_waits)
+target_link_libraries(decree PRIVATE decree_cli decree::grpc_process decree::options decree::x509 decree::steady_waits)
 target_compile_options(decree PRIVATE ${decree_cold_code})

@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "paxos/base/time.h"
-#include "rpc/backup/backup_file.h"
 #include "rpc/cli/json_output.h"
 #include "rpc/cli/node_answers.h"
 #include "rpc/cli/progress.h"
+#include "rpc/common/backup/backup_file.h"
 
 namespace decree::rpc::cli {
 namespace {

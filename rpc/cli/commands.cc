@@ -15,7 +15,7 @@
 #include "rpc/cli/line_format.h"
 #include "rpc/cli/txn/results.h"
 #include "rpc/client/errors.h"
-#include "rpc/read_modes.h"
+#include "rpc/common/read_modes.h"
 
 namespace decree::rpc::cli {
 namespace {

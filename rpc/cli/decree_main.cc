@@ -21,14 +21,14 @@
 #include "paxos/base/time.h"
 #include "rpc/cli/commands.h"
 #include "rpc/cli/syntax/arguments.h"
-#include "rpc/loop/grpc_process.h"
-#include "rpc/options/arguments.h"
-#include "rpc/options/checks.h"
-#include "rpc/options/help_format.h"
-#include "rpc/options/layered_options.h"
-#include "rpc/options/tls_flags.h"
-#include "rpc/tls/x509.h"
-#include "rpc/version.h"
+#include "rpc/common/grpc_process.h"
+#include "rpc/common/options/arguments.h"
+#include "rpc/common/options/checks.h"
+#include "rpc/common/options/help_format.h"
+#include "rpc/common/options/layered_options.h"
+#include "rpc/common/options/tls_flags.h"
+#include "rpc/common/version.h"
+#include "rpc/common/x509.h"
 
 namespace decree::rpc::cli {
 namespace {

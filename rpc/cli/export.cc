@@ -11,13 +11,13 @@
 #include "decree/page_keys.h"
 #include "decree/range_reader.h"
 #include "kv/key_range.h"
-#include "rpc/backup/part_file.h"
 #include "rpc/cli/export_file.h"
 #include "rpc/cli/json_output.h"
 #include "rpc/cli/line_format.h"
 #include "rpc/cli/node_answers.h"
 #include "rpc/cli/progress.h"
 #include "rpc/client/errors.h"
+#include "rpc/common/backup/part_file.h"
 
 namespace decree::rpc::cli {
 namespace {

@@ -90,7 +90,7 @@ StatusOr<std::string> Unescape(std::string_view text) {
     } else if (rest.starts_with('n')) {
       bytes += '\n';
     } else if (rest.starts_with('x') && rest.size() >= 3 && IsHex(rest.substr(1, 2))) {
-      bytes += absl::HexStringToBytes(absl::string_view(rest.data() + 1, 2));
+      bytes += static_cast<char>(std::stoi(std::string(rest.substr(1, 2)), nullptr, 16));
       at += 2;
     } else {
       return WrongEscape(text, at);

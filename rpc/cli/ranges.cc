@@ -14,7 +14,7 @@
 #include "rpc/cli/line_format.h"
 #include "rpc/cli/progress.h"
 #include "rpc/client/errors.h"
-#include "rpc/range_pages.h"
+#include "rpc/common/range_pages.h"
 
 namespace decree::rpc::cli {
 namespace {

@@ -166,7 +166,9 @@ json StatusToJson(const v1::NodeStatusResponse& status, uint64_t newest_chosen) 
   }
   json problems = json::array();
   for (const v1::Problem& problem : status.problems()) {
-    problems.push_back({{"text", problem.text()}, {"lasting_ms", problem.lasting_ms()}});
+    problems.push_back({{"text", problem.text()},
+                        {"lasting_ms", problem.lasting_ms()},
+                        {"code", v1::Problem::Code_Name(problem.code())}});
   }
   json slow_work = json::array();
   for (const v1::SlowWork& slow : status.slow_work()) {
@@ -203,7 +205,9 @@ json StatusToJson(const v1::NodeStatusResponse& status, uint64_t newest_chosen) 
            {{"connections", status.client_connections()},
             {"connections_max", status.client_connections_max()},
             {"calls", status.client_calls()},
-            {"calls_max", status.client_calls_max()}}},
+            {"calls_max", status.client_calls_max()},
+            {"streams", status.client_streams()},
+            {"streams_max", status.client_streams_max()}}},
           {"writes", WritesToJson(status.writes())},
           {"snapshot", SnapshotToJson(status)},
           {"members", members},

@@ -1,10 +1,11 @@
 # The client library. Its public headers are in rpc/include. It is one archive, and needs nothing else of ours.
 
 # What it shares with the server.
-add_library(decree_rpc_shared OBJECT ../channel_arguments.cc ../failure.cc ../tls_files.cc)
+add_library(decree_rpc_shared OBJECT ../common/channel_arguments.cc ../common/failure.cc ../common/grpc_status.cc
+                                     ../common/tls_files.cc)
 target_link_libraries(decree_rpc_shared PRIVATE decree_warnings decree_api absl::status absl::statusor gRPC::grpc++)
 add_dependencies(decree_rpc_shared decree_api)
-add_library(decree_host_port_object OBJECT ../host_port.cc)
+add_library(decree_host_port_object OBJECT ../common/host_port.cc)
 target_link_libraries(decree_host_port_object PRIVATE decree_warnings absl::strings)
 
 set(parts decree_api decree_api_services decree_rpc_shared decree_host_port_object)

@@ -10,7 +10,7 @@
 #include "rpc/client/core/client_core.h"
 #include "rpc/client/core/methods.h"
 #include "rpc/client/core/process_state.h"
-#include "rpc/read_modes.h"
+#include "rpc/common/read_modes.h"
 
 namespace decree {
 namespace rpc {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "rpc/read_modes.h"
-#include "rpc/read_token.h"
+#include "rpc/common/read_modes.h"
+#include "rpc/common/read_token.h"
 
 namespace decree {
 

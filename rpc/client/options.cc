@@ -6,9 +6,9 @@
 
 #include "paxos/base/status.h"
 #include "paxos/base/time.h"
-#include "rpc/host_port.h"
-#include "rpc/read_token.h"
-#include "rpc/tls_files.h"
+#include "rpc/common/host_port.h"
+#include "rpc/common/read_token.h"
+#include "rpc/common/tls_files.h"
 
 namespace decree {
 namespace {

@@ -10,7 +10,7 @@
 
 #include "decree/client.h"
 #include "rpc/client/core/client_core.h"
-#include "rpc/range_pages.h"
+#include "rpc/common/range_pages.h"
 
 namespace decree {
 

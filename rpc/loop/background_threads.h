@@ -11,23 +11,22 @@
 #include <vector>
 
 #include "rpc/loop/event_loop.h"
+#include "rpc/loop/executor.h"
 
 namespace decree::rpc {
 
 // For reads: disks do many at once in little more time than one.
 inline constexpr size_t kReadThreads = 8;
 
-class BackgroundThreads {
+class BackgroundThreads final : public Executor {
  public:
   explicit BackgroundThreads(EventLoop& loop, size_t count = 1);
   // All `done` callbacks must have run.
-  ~BackgroundThreads();
+  ~BackgroundThreads() override;
   BackgroundThreads(const BackgroundThreads&) = delete;
   BackgroundThreads& operator=(const BackgroundThreads&) = delete;
 
-  // Runs `work` on the next thread that is free, begun in the order of the calls, and then `done` in the loop. `work`
-  // is destroyed on that thread and `done` in the loop. For the loop's thread.
-  void Run(std::function<void()> work, std::function<void()> done);
+  void Run(std::function<void()> work, std::function<void()> done) override;
 
  private:
   class Task;

@@ -15,45 +15,14 @@ constexpr int kLooks = 2;
 // How often to read further sockets, and how many. gRPC holds all calls that it reads, so more would cost memory.
 constexpr Duration kLookAtAllEvery = Milliseconds(20);
 constexpr int kSocketsMax = 8;
-// How long requests are served in a turn, and how often they ask before the clock is read again.
-constexpr Duration kWorkMax = Milliseconds(10);
-constexpr uint32_t kQuestionsPerLook = 16;
 
 }  // namespace
-
-// ---- Timers ----
-
-Timer::Timer(TimerQueue& queue, std::function<void()> action) : queue_(queue), action_(std::move(action)) {}
-
-void Timer::Set(Time at) {
-  Cancel();
-  due_ = {at, queue_.settings_++};
-  queue_.timers_.emplace(due_, this);
-  is_set_ = true;
-}
-
-void Timer::Cancel() {
-  if (!is_set_) return;
-  queue_.timers_.erase(due_);
-  is_set_ = false;
-}
-
-bool TimerQueue::RunDue(Time now) {
-  bool any = false;
-  while (!timers_.empty() && timers_.begin()->first.first <= now) {
-    Timer* const timer = timers_.begin()->second;
-    timer->Cancel();
-    timer->action_();
-    any = true;
-  }
-  return any;
-}
 
 // ---- Loop ----
 
 // Only a server builder can make a queue for servers.
 EventLoop::EventLoop(const Clock& clock, size_t events_max)
-    : queue_(grpc::ServerBuilder().AddCompletionQueue()), clock_(clock), events_max_(events_max) {}
+    : Scheduler(clock), queue_(grpc::ServerBuilder().AddCompletionQueue()), events_max_(events_max) {}
 
 EventLoop::~EventLoop() {
   CHECK_EQ(pending(), 0u) << "operations were left behind";
@@ -66,8 +35,7 @@ EventLoop::~EventLoop() {
 }
 
 size_t EventLoop::Poll(Time until) {
-  roughly_now_.reset();
-  ++turn_;
+  BeginIteration();
   woke_at_ = kTimeNever;
   // gRPC has its own clock, so convert the deadline to a duration.
   const Time now = Now();
@@ -86,17 +54,6 @@ size_t EventLoop::Poll(Time until) {
   }
   if (woke_at_ == kTimeNever) woke_at_ = Now();
   return handled;
-}
-
-bool EventLoop::HasWorkedLong() {
-  if (std::exchange(working_turn_, turn_) != turn_) {
-    work_began_ = Now();
-    questions_ = 0;
-    has_worked_long_ = false;
-  } else if (!has_worked_long_ && ++questions_ % kQuestionsPerLook == 0) {
-    has_worked_long_ = Now() - work_began_ >= kWorkMax;
-  }
-  return has_worked_long_;
 }
 
 // gRPC looks at sockets only when it finds no event, and then at one of them. With hundreds of clients, other nodes

@@ -12,62 +12,19 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <utility>
 
 #include <grpcpp/alarm.h>
 #include <grpcpp/completion_queue.h>
 
-#include "absl/container/btree_map.h"
-
 #include "paxos/base/time.h"
-#include "rpc/loop/event.h"
-#include "rpc/loop/tag_order.h"
+#include "rpc/common/event.h"
+#include "rpc/common/tag_order.h"
+#include "rpc/loop/scheduler.h"
 
 namespace decree::rpc {
 
-class Timer;
-
-// The timers, in the order in which they are due.
-class TimerQueue {
- public:
-  // When the next one is due; kTimeNever if there is none.
-  Time NextDeadline() const { return timers_.empty() ? kTimeNever : timers_.begin()->first.first; }
-  // Runs the timers that are due at `now`. True if there was one.
-  bool RunDue(Time now);
-
- private:
-  friend class Timer;
-  // The time, and a running number: timers that are due at the same time run in the order in which they were set.
-  using Due = std::pair<Time, uint64_t>;
-  // A B-tree, because each write sets and cancels a timer, and a binary tree would miss the processor's cache at each
-  // step.
-  absl::btree_map<Due, Timer*> timers_;
-  uint64_t settings_ = 0;
-};
-
-// Runs an action at a given time, once for each `Set`. Destroying the timer cancels it; its own action must not do
-// that.
-class Timer {
- public:
-  Timer(TimerQueue& queue, std::function<void()> action);
-  Timer(const Timer&) = delete;
-  Timer& operator=(const Timer&) = delete;
-  ~Timer() { Cancel(); }
-
-  void Set(Time at);
-  void Cancel();
-  bool is_set() const { return is_set_; }
-
- private:
-  friend class TimerQueue;
-  TimerQueue& queue_;
-  const std::function<void()> action_;
-  bool is_set_ = false;
-  TimerQueue::Due due_;
-};
-
-class EventLoop {
+class EventLoop : public Scheduler {
  public:
   // The most events in one turn, so that the node gets its own turn however fast requests come.
   static constexpr size_t kEventsMax = 4096;
@@ -76,14 +33,6 @@ class EventLoop {
   ~EventLoop();
 
   grpc::ServerCompletionQueue* queue() { return queue_.get(); }
-  TimerQueue& timers() { return timers_; }
-  Time Now() const { return clock_.Now(); }
-  // The time at some moment since the last `Poll` began. Use it where that is exact enough: many an event takes less
-  // time than reading the clock.
-  Time RoughlyNow() {
-    if (!roughly_now_.has_value()) roughly_now_ = Now();
-    return *roughly_now_;
-  }
 
   // The tag to pass to one operation.
   void* Tag(Event& event) {
@@ -97,14 +46,6 @@ class EventLoop {
   // The number of operations that have not ended.
   size_t pending() const { return pending_.load(std::memory_order_relaxed); }
 
-  // The number of calls to `Poll` so far, which identifies a turn of the loop.
-  uint64_t turn() const { return turn_; }
-
-  // Whether requests have been served for so long that the others should wait for the next turn: the node must have its
-  // own, however many there are. The time counts from the first question in a turn, or since `BeginWork`.
-  bool HasWorkedLong();
-  void BeginWork() { working_turn_ = 0; }
-
   // Waits for an event, until `until` at most. Then handles it together with all others that are ready, because what
   // has gathered makes one batch. Returns how many there were.
   size_t Poll(Time until);
@@ -117,17 +58,9 @@ class EventLoop {
 
   const std::unique_ptr<grpc::ServerCompletionQueue> queue_;
   grpc::CompletionQueue no_events_;  // always empty; polling it makes gRPC look at the sockets
-  const Clock& clock_;
   const size_t events_max_;
-  std::optional<Time> roughly_now_;
   Time woke_at_ = kTimeNever;
-  uint64_t turn_ = 1;
-  uint64_t working_turn_ = 0;  // in which `HasWorkedLong` was first asked; 0 since `BeginWork`
-  Time work_began_;            // at that moment
-  uint32_t questions_ = 0;     // since then
-  bool has_worked_long_ = false;
   Time looked_at_;  // when all sockets were last looked at
-  TimerQueue timers_;
   std::atomic<size_t> pending_{0};
 };
 

@@ -12,9 +12,9 @@
 #include <grpcpp/generic/generic_stub.h>
 #include <grpcpp/impl/codegen/proto_utils.h>
 
-#include "rpc/channel_arguments.h"
-#include "rpc/deadline.h"
-#include "rpc/host_port.h"
+#include "rpc/common/channel_arguments.h"
+#include "rpc/common/deadline.h"
+#include "rpc/common/host_port.h"
 
 namespace decree::rpc {
 namespace {

@@ -8,7 +8,7 @@
 #include "paxos/base/time.h"
 #include "paxos/core/protocol/membership.h"
 #include "paxos/core/replica.h"
-#include "rpc/channel_arguments.h"
+#include "rpc/common/channel_arguments.h"
 #include "rpc/peer/peer_hello.h"
 
 namespace decree::rpc {

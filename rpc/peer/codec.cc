@@ -6,7 +6,7 @@
 
 #include "paxos/core/protocol/entry_check.h"
 #include "paxos/core/protocol/membership.h"
-#include "rpc/printable.h"
+#include "rpc/common/printable.h"
 
 namespace decree::rpc {
 namespace {

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "paxos/base/checksum.h"
-#include "rpc/host_port.h"
-#include "rpc/printable.h"
+#include "rpc/common/host_port.h"
+#include "rpc/common/printable.h"
 
 namespace decree::rpc {
 namespace {
@@ -13,6 +13,11 @@ namespace {
 // So many members may have joined that are not known here yet. What is remembered of each caller is bounded by that.
 constexpr uint64_t kUnheardOfMax = 1000;
 constexpr uint64_t kFoundingSeed = 0x666f756e64696e67;  // "founding"
+
+constexpr std::pair<paxos::Rejection::Reason, v1::PeerRefusal::Reason> kReasons[] = {
+    {paxos::Rejection::Reason::kOldDirectory, v1::PeerRefusal::REASON_OLD_DIRECTORY},
+    {paxos::Rejection::Reason::kRemoved, v1::PeerRefusal::REASON_REMOVED},
+    {paxos::Rejection::Reason::kOutdatedVersion, v1::PeerRefusal::REASON_OUTDATED_VERSION}};
 
 template <typename... Parts>
 Status Mismatch(const Parts&... parts) {
@@ -98,23 +103,34 @@ Status CheckHello(const v1::PeerHello& hello, const PeerIdentity& own, const pax
   return OkStatus();
 }
 
-grpc::Status MakeRefusal(const PeerIdentity& own, paxos::NodeId to, paxos::Life life, const std::string& reason) {
+grpc::Status MakeRefusal(const PeerIdentity& own, paxos::NodeId to, paxos::Life life,
+                         const paxos::Rejection& rejection) {
   v1::PeerRefusal refusal;
   *refusal.mutable_refuser() = MakeHello(own, to, v1::STREAM_KIND_CONTROL);
   refusal.set_refused_life(life.value());
-  return {grpc::StatusCode::PERMISSION_DENIED, reason, refusal.SerializeAsString()};
+  for (const auto& [reason, wire] : kReasons) {
+    if (reason == rejection.reason) refusal.set_reason(wire);
+  }
+  return {grpc::StatusCode::PERMISSION_DENIED, rejection.text, refusal.SerializeAsString()};
 }
 
-bool IsProvenRefusal(const grpc::Status& status, paxos::NodeId peer, const PeerIdentity& own,
-                     const paxos::Configuration& configuration) {
+std::optional<paxos::Rejection> ReadRefusal(const grpc::Status& status, paxos::NodeId peer, const PeerIdentity& own,
+                                            const paxos::Configuration& configuration) {
   v1::PeerRefusal refusal;
   if (status.error_code() != grpc::StatusCode::PERMISSION_DENIED || !refusal.ParseFromString(status.error_details())) {
-    return false;
+    return std::nullopt;
   }
   const v1::PeerHello& refuser = refusal.refuser();
   const paxos::Member* const member = configuration.Find(peer);
-  return member != nullptr && refuser.from() == peer.value() && refuser.incarnation() == member->incarnation.value() &&
-         refusal.refused_life() == own.self.life.value() && CheckHello(refuser, own, configuration).ok();
+  const bool is_proven =
+      member != nullptr && refuser.from() == peer.value() && refuser.incarnation() == member->incarnation.value() &&
+      refusal.refused_life() == own.self.life.value() && CheckHello(refuser, own, configuration).ok();
+  if (!is_proven) return std::nullopt;
+  paxos::Rejection rejection{.text = Printable(status.error_message(), kTextBytesMax)};
+  for (const auto& [reason, wire] : kReasons) {
+    if (wire == refusal.reason()) rejection.reason = reason;
+  }
+  return rejection;
 }
 
 }  // namespace decree::rpc

@@ -4,6 +4,7 @@
 // any message counts.
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include <grpcpp/support/status.h>
@@ -11,6 +12,7 @@
 #include "decree/v1/peer.pb.h"
 #include "paxos/base/status.h"
 #include "paxos/core/protocol/membership.h"
+#include "paxos/core/protocol/rejection.h"
 #include "paxos/core/protocol/types.h"
 #include "paxos/log/segment_log.h"
 
@@ -43,10 +45,11 @@ v1::PeerHello MakeHello(const PeerIdentity& own, paxos::NodeId to, v1::StreamKin
 Status CheckHello(const v1::PeerHello& hello, const PeerIdentity& own, const paxos::Configuration& configuration);
 
 // The status that tells the process with this node id and life to stop for good. Its details prove who sends it.
-grpc::Status MakeRefusal(const PeerIdentity& own, paxos::NodeId to, paxos::Life life, const std::string& reason);
-// Whether `status` is such a refusal of this process by the member `peer`, with the incarnation that the configuration
-// has for it.
-bool IsProvenRefusal(const grpc::Status& status, paxos::NodeId peer, const PeerIdentity& own,
-                     const paxos::Configuration& configuration);
+grpc::Status MakeRefusal(const PeerIdentity& own, paxos::NodeId to, paxos::Life life,
+                         const paxos::Rejection& rejection);
+// The rejection, if `status` is such a refusal of this process by the member `peer`, with the incarnation that the
+// configuration has for it.
+std::optional<paxos::Rejection> ReadRefusal(const grpc::Status& status, paxos::NodeId peer, const PeerIdentity& own,
+                                            const paxos::Configuration& configuration);
 
 }  // namespace decree::rpc

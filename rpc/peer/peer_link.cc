@@ -8,11 +8,10 @@
 #include <glog/logging.h>
 #include <grpcpp/channel.h>
 
-#include "rpc/channel_arguments.h"
-#include "rpc/failure.h"
+#include "rpc/common/channel_arguments.h"
+#include "rpc/common/grpc_status.h"
+#include "rpc/common/printable.h"
 #include "rpc/peer/peer_frame.h"
-#include "rpc/printable.h"
-#include "rpc/recent_problems.h"
 
 namespace decree::rpc {
 namespace {
@@ -221,8 +220,8 @@ void PeerLink::OnFinished(bool) {
     state_ = State::kClosed;
     return;
   }
-  if (IsProvenRefusal(status_, ends_.peer, ends_.own, replica_->configuration())) {
-    refusal_ = Printable(ReasonOf(status_), kTextBytesMax);
+  if (auto rejection = ReadRefusal(status_, ends_.peer, ends_.own, replica_->configuration())) {
+    refusal_ = std::move(rejection);
   }
   LogEnd(fault_.ok() ? status_ : std::exchange(fault_, grpc::Status()));
   // A connection keeps the certificate that it began with, so only a new channel can present a corrected one.
@@ -250,7 +249,7 @@ void PeerLink::LogEnd(const grpc::Status& status) {
 std::string PeerLink::Problem() const {
   if (is_open() || reasons_.empty()) return {};
   const auto& [address, why] = *reasons_.begin();
-  return StrCat(kNoConnection, "n", ends_.peer.value(), " at ", address, ": ", why);
+  return StrCat("no connection to n", ends_.peer.value(), " at ", address, ": ", why);
 }
 
 void* PeerLink::Tag(Event& event) {

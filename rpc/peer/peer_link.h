@@ -25,10 +25,10 @@
 #include "decree/v1/peer.pb.h"
 #include "paxos/core/protocol/membership.h"
 #include "paxos/core/replica.h"
-#include "rpc/channel_arguments.h"
+#include "rpc/common/channel_arguments.h"
+#include "rpc/common/renewing_channel.h"
 #include "rpc/loop/event_loop.h"
 #include "rpc/peer/peer_hello.h"
-#include "rpc/renewing_channel.h"
 
 namespace decree::rpc {
 
@@ -77,8 +77,8 @@ class PeerLink {
   bool is_open() const { return state_ == State::kOpen; }
   // It was closed, and no event comes any more.
   bool is_closed() const { return state_ == State::kClosed; }
-  // Why the peer will never hear this process again; empty if it may.
-  const std::string& refusal() const { return refusal_; }
+  // Why the peer will never hear this process again; nothing if it may.
+  const std::optional<paxos::Rejection>& refusal() const { return refusal_; }
   // Why the stream is not open, for the operator; empty if it is open, or was not tried yet.
   std::string Problem() const;
 
@@ -136,7 +136,7 @@ class PeerLink {
   Time lost_at_;                                // since when the stream has been down
   std::map<std::string, std::string> reasons_;  // by address: why there was no stream last, as logged
   bool has_warned_ = false;
-  std::string refusal_;
+  std::optional<paxos::Rejection> refusal_;
 
   MemberEvent<PeerLink, &PeerLink::OnStarted> started_{this};
   MemberEvent<PeerLink, &PeerLink::OnWritten> written_{this};

@@ -9,7 +9,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -17,21 +16,19 @@
 #include "decree/v1/peer.pb.h"
 #include "paxos/core/protocol/message.h"
 #include "paxos/core/replica.h"
-#include "rpc/failure.h"
-#include "rpc/loop/budget.h"
-#include "rpc/loop/caller_address.h"
+#include "rpc/common/failure.h"
+#include "rpc/common/recent_problems.h"
+#include "rpc/limits/budget.h"
 #include "rpc/loop/event_loop.h"
-#include "rpc/loop/methods.h"
-#include "rpc/loop/server_call.h"
 #include "rpc/peer/peer_hello.h"
-#include "rpc/recent_problems.h"
+#include "rpc/service/forwarded_call.h"
+#include "rpc/transport/methods.h"
+#include "rpc/transport/stream.h"
 
 namespace decree::rpc {
 
 class PeerService {
  public:
-  class Stream;
-  class ForwardedCall;
   // The room for answers to forwarded writes. It is separate from the clients', because a client that takes no answers
   // must not keep the writes of others from the leader.
   static constexpr Budget::Limits kAnswerLimits{.bytes_max = 4 << 20, .share = 1 << 20};
@@ -41,7 +38,7 @@ class PeerService {
   // `loop`, `own` and `answers` must outlive the service. A caller's certificate, if it has one, must name the member
   // that it claims to be.
   PeerService(EventLoop& loop, const PeerIdentity& own, Budget& answers, bool requires_certificate = false)
-      : loop_(loop), own_(own), answers_(answers), requires_certificate_(requires_certificate) {}
+      : loop_(loop), own_(own), requires_certificate_(requires_certificate), streams_(answers) {}
   ~PeerService();
 
   // Serves the streams that arrive at the port with these methods. `replica` provides the configuration. `on_caller` is
@@ -50,7 +47,7 @@ class PeerService {
             std::function<void()> on_caller);
   // Sends the answers that have gathered. Call it when the events of a turn have been handled, before anything that
   // takes long.
-  void Flush();
+  void Flush() { streams_.FlushBatches(); }
   // Reads the next frames. Call it when the last ones have been handled and answered: gRPC acknowledges each message as
   // soon as it is taken off a stream, and answers should not wait behind that.
   void ReadOn();
@@ -61,62 +58,31 @@ class PeerService {
   std::vector<std::string> Problems() const { return problems_.Recent(loop_.Now()); }
 
  private:
+  class Incoming;
+
   // Whether the peer that greets is to be accepted.
   Status LetIn(const v1::PeerHello& hello);
   Status Authenticate(const v1::PeerHello& hello, const std::string& certificate) const;
   // It has a stream to this node.
   bool IsCalling(paxos::NodeId node) const;
   // Makes `stream` the current one of its peer and kind.
-  void Register(Stream& stream);
-  void Remove(const std::shared_ptr<Stream>& stream);
-  void Receive(std::unique_ptr<ServerCall> call);
+  void Register(Incoming& stream);
+  void Remove(const Incoming& stream);
   // Reads the frame behind one of `bytes`: at once if that was large, otherwise in `ReadOn`.
-  void ReadBehind(Stream& stream, size_t bytes);
+  void ReadBehind(Incoming& stream, size_t bytes);
 
   EventLoop& loop_;
   const PeerIdentity& own_;
-  Budget& answers_;
   const bool requires_certificate_;
   const paxos::Replica* replica_ = nullptr;
   OnMessage on_message_;
   OnForward on_forward_;
   std::function<void()> on_caller_;
-  std::set<std::shared_ptr<Stream>> streams_;
-  std::vector<std::shared_ptr<Stream>> to_read_;  // streams whose next frame is to be read
-  size_t read_on_bytes_ = 0;                      // taken since the last `ReadOn`
-  std::vector<std::shared_ptr<Stream>> to_flush_;
-  std::map<std::pair<paxos::NodeId, v1::StreamKind>, Stream*> current_;
+  StreamGroup streams_;
+  std::vector<std::shared_ptr<Incoming>> to_read_;  // streams whose next frame is to be read
+  size_t read_on_bytes_ = 0;                        // taken since the last `ReadOn`
+  std::map<std::pair<paxos::NodeId, v1::StreamKind>, Incoming*> current_;
   RecentProblems problems_;
-};
-
-// A client's write that another node has forwarded. It must be answered once.
-class PeerService::ForwardedCall {
- public:
-  // Moves the contents out of `write`.
-  ForwardedCall(std::shared_ptr<Stream> stream, v1::ForwardedWrite& write);
-
-  // The node that has forwarded it.
-  paxos::NodeId from() const;
-  // A command's bytes, as the peer claims, or those of a change of the members.
-  const std::string& command() const { return command_; }
-  bool is_member_change() const { return is_member_change_; }
-  // The time that the client had left when the write arrived.
-  Duration time_left() const { return time_left_; }
-  Origin origin() const { return origin_; }
-  bool may_be_shed() const { return may_be_shed_; }
-
-  // Answers the write with a CommandResult or ChangeMembersResponse; does nothing if the stream has ended.
-  void Answer(std::string result) const;
-  void Fail(const Failure& failure) const;
-
- private:
-  std::shared_ptr<Stream> stream_;
-  uint64_t number_ = 0;
-  Duration time_left_;
-  Origin origin_;
-  bool may_be_shed_ = false;
-  bool is_member_change_ = false;
-  std::string command_;
 };
 
 }  // namespace decree::rpc

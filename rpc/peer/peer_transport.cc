@@ -82,9 +82,9 @@ uint32_t PeerTransport::connected() const {
   }));
 }
 
-std::string PeerTransport::Refusal() const {
+std::optional<paxos::Rejection> PeerTransport::Refusal() const {
   for (const paxos::NodeId id : members_) {
-    if (!control_.Find(id)->refusal().empty()) return control_.Find(id)->refusal();
+    if (control_.Find(id)->refusal().has_value()) return control_.Find(id)->refusal();
   }
   return {};
 }

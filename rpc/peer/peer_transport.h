@@ -32,8 +32,8 @@ class PeerTransport final : public paxos::Transport {
 
   // The number of other members that both streams reach.
   uint32_t connected() const;
-  // Why a member will never hear this process again; empty if all may.
-  std::string Refusal() const;
+  // Why a member will never hear this process again; nothing if all may.
+  std::optional<paxos::Rejection> Refusal() const;
   // The members that cannot be reached, and why.
   std::vector<std::string> Problems() const;
 

@@ -9,7 +9,7 @@
 
 #include <glog/logging.h>
 
-#include "rpc/options/server_options.h"
+#include "rpc/server/server_options.h"
 #include "tests/fuzz/fuzz.h"
 
 namespace decree::fuzz {

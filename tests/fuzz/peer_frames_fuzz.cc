@@ -9,10 +9,10 @@
 
 #include "decree/v1/peer.pb.h"
 #include "kv/command.h"
-#include "rpc/kv/commands.h"
-#include "rpc/loop/request_bytes.h"
 #include "rpc/peer/codec.h"
 #include "rpc/peer/peer_hello.h"
+#include "rpc/service/kv/commands.h"
+#include "rpc/transport/request_bytes.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/support/replica_cluster.h"
 

@@ -9,11 +9,11 @@
 
 #include "decree/v1/kv.pb.h"
 #include "kv/command.h"
-#include "rpc/kv/commands.h"
-#include "rpc/kv/request_batch.h"
-#include "rpc/kv/transactions.h"
-#include "rpc/loop/request_bytes.h"
-#include "rpc/pipelined_methods.h"
+#include "rpc/api/native/request_batch.h"
+#include "rpc/common/pipelined_methods.h"
+#include "rpc/service/kv/commands.h"
+#include "rpc/service/kv/transactions.h"
+#include "rpc/transport/request_bytes.h"
 #include "tests/fuzz/fuzz.h"
 
 namespace decree::fuzz {

@@ -18,7 +18,7 @@
 #include <gtest/gtest.h>
 
 #include "decree/v1/kv.grpc.pb.h"
-#include "rpc/failure.h"
+#include "rpc/common/grpc_status.h"
 #include "tests/process/support/process_cluster.h"
 #include "tests/process/support/raw_pipeline.h"
 #include "tests/support/timing_target.h"

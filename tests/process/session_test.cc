@@ -12,7 +12,7 @@
 
 #include "decree/v1/kv.grpc.pb.h"
 #include "rpc/client/errors.h"
-#include "rpc/failure.h"
+#include "rpc/common/grpc_status.h"
 #include "tests/process/support/process_cluster.h"
 
 namespace decree::process {

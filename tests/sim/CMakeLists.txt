@@ -11,14 +11,16 @@ add_library(decree_sim STATIC
   oracle.cc
   sim_client.cc
   sim_client_reads.cc
+  sim_client_service.cc
   sim_client_sessions.cc
   sim_machine.cc
   sim_node.cc
+  sim_service.cc
   simulation.cc
   swarm.cc
 )
 target_link_libraries(decree_sim
-  PUBLIC decree_test_support decree::freshness decree::kv
+  PUBLIC decree_test_support decree::rpc_service decree::kv
   PRIVATE nlohmann_json::nlohmann_json)
 
 add_executable(decree-sim decree_sim_main.cc)
@@ -37,11 +39,14 @@ endfunction()
 add_campaigns(sim 1:10 3:40 4:10 5:30 7:10)
 add_campaigns(long-sim 1:40 3:200 4:60 5:200 7:150)
 add_test(NAME sim/regression_seeds
-  COMMAND decree-sim --seeds-file ${CMAKE_CURRENT_SOURCE_DIR}/regression_seeds.txt --jobs 1)
+  COMMAND decree-sim --seeds-file ${CMAKE_CURRENT_SOURCE_DIR}/regression_seeds.txt --service none --jobs 1)
+add_test(NAME sim/regression_seeds_service
+  COMMAND decree-sim --seeds-file ${CMAKE_CURRENT_SOURCE_DIR}/regression_seeds.txt --service all --jobs 1)
 # Most of them were found with this workload, and run differently with any other.
 add_test(NAME sim/regression_seeds_basic
   COMMAND decree-sim --seeds-file ${CMAKE_CURRENT_SOURCE_DIR}/regression_seeds.txt --basic-workload --jobs 1)
-set_tests_properties(sim/regression_seeds sim/regression_seeds_basic PROPERTIES LABELS sim TIMEOUT 600)
+set_tests_properties(sim/regression_seeds sim/regression_seeds_service sim/regression_seeds_basic
+  PROPERTIES LABELS sim TIMEOUT 600)
 # Clocks that run further apart than the margin must lead to a stale read, and the checker must see it.
 add_test(NAME sim/clocks_beyond_the_margin_are_seen
   COMMAND decree-sim --seed 1 --runs 6000 --clocks-beyond-margin --basic-workload --jobs 1)

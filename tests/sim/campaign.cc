@@ -48,6 +48,7 @@ std::string CommandFor(const RunOptions& run, const std::string& faults) {
           << " --virtual-seconds " << run.faulty / Seconds(1);
   if (run.clocks_beyond_margin) command << " --clocks-beyond-margin";
   if (run.basic_workload) command << " --basic-workload";
+  if (run.service != "some") command << " --service " << run.service;
   if (run.quorum_reads) command << " --quorum-reads";
 #ifdef DECREE_PLANTED_BUGS
   for (const PlantedBug bug : AllPlantedBugs()) {
@@ -210,8 +211,9 @@ bool RunCampaign(const CampaignOptions& options) {
     totals = RunAll(options, progress);
     real_seconds = std::chrono::duration<double>(progress.elapsed()).count();
   }
-  const std::vector<std::string> missing = Missing(totals, totals.runs, NodesMax(options.seeds),
-                                                   options.faults == "all" && !options.run.clocks_beyond_margin);
+  const bool is_complete = options.faults == "all" && !options.run.clocks_beyond_margin &&
+                           !options.run.basic_workload && options.run.service != "none";
+  const std::vector<std::string> missing = Missing(totals, totals.runs, NodesMax(options.seeds), is_complete);
   if (options.json) {
     PrintJson(std::cout, totals, real_seconds, missing);
   } else {

@@ -11,8 +11,8 @@
 #include <CLI/CLI.hpp>
 
 #include "paxos/base/planted_bug.h"
-#include "rpc/options/arguments.h"
-#include "rpc/options/checks.h"
+#include "rpc/common/options/arguments.h"
+#include "rpc/common/options/checks.h"
 #include "tests/sim/campaign.h"
 
 namespace decree::sim {
@@ -97,6 +97,10 @@ void AddOptions(CLI::App& app, Arguments& arguments, CampaignOptions& options) {
                "Let clocks drift far beyond the margin: a violation may be found");
   app.add_flag("--basic-workload", options.run.basic_workload,
                "Restrict clients to put, get, delete and compare-and-swap");
+  app.add_option("--service", options.run.service,
+                 "Which seeds send requests through the key-value service instead of straight to the consensus node")
+      ->check(rpc::OneOf({"all", "none", "some"}))
+      ->capture_default_str();
   app.add_flag("--quorum-reads", options.run.quorum_reads, "Make every linearizable read a quorum read");
 }
 

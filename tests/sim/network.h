@@ -58,6 +58,7 @@ class Network {
 
   void Cut(paxos::NodeId from, paxos::NodeId to) { cut_.insert({from, to}); }
   void Mend(paxos::NodeId from, paxos::NodeId to) { cut_.erase({from, to}); }
+  bool IsCut(paxos::NodeId from, paxos::NodeId to) const { return cut_.contains({from, to}); }
   void Heal() { cut_.clear(); }
   // From now on, for so long, what leaders send does not arrive at this node; but for the Accepts of this one,
   // which arrive when it ends.

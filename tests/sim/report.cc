@@ -93,11 +93,27 @@ std::vector<std::string> Missing(const Totals& totals, uint64_t seeds, uint32_t 
   if (seeds >= kSeedsForEvents) {
     std::vector<std::string> wanted = Nemesis::CountedNames();
     for (std::string& name : Operator::CountedNames()) wanted.push_back(std::move(name));
-    for (const char* kind :
-         {"message lost", "message repeated", "message delayed", "message cut off", "request lost", "answer lost",
-          "crash in the middle of a turn", "torn write cut off", "leader elected", "failing disk", "write answered",
-          "read answered: linearizable", "read answered: stale", "outcome unknown", "session opened", "session expired",
-          "request settled", "old copy answered"}) {
+    for (const char* kind : {"message lost",
+                             "message repeated",
+                             "message delayed",
+                             "message cut off",
+                             "request lost",
+                             "answer lost",
+                             "crash in the middle of a turn",
+                             "torn write cut off",
+                             "leader elected",
+                             "failing disk",
+                             "write answered",
+                             "read answered: linearizable",
+                             "read answered: stale",
+                             "outcome unknown",
+                             "session opened",
+                             "session expired",
+                             "request settled",
+                             "old copy answered",
+                             "write forwarded",
+                             "forward stream broke",
+                             "service: REASON_SHED"}) {
       wanted.push_back(kind);
     }
     for (const std::string& kind : wanted) {

@@ -227,6 +227,11 @@ void SimClient::Attempt(const CallPtr& call) {
       if (random_.Chance(0.5) || call->is_at_last) Retry(call, attempt);
       return;
     }
+    // The copy is made now, though it may arrive much later.
+    const bool is_current = IsInSession(*call) && call->command.session() == session_.id;
+    if (is_current) call->command.set_first_unanswered(session_.numbers.floor());
+    if (UsesService(*call, node))
+      return IsRead(call->command) ? SendReadToService(call, node) : SendWriteToService(call, node);
     IsRead(call->command) ? SendRead(call, node) : SendWrite(call, node);
   });
 }
@@ -277,9 +282,6 @@ void SimClient::Finish(const CallPtr& call, bool answered) {
 void SimClient::SendWrite(const CallPtr& call, SimNode& node) {
   const uint32_t attempt = call->attempt;
   const Duration patience = random_.Between(Milliseconds(20), kAttemptMax);
-  // The copy is made now, though it may arrive much later.
-  const bool is_current = IsInSession(*call) && call->command.session() == session_.id;
-  if (is_current) call->command.set_first_unanswered(session_.numbers.floor());
   const std::string bytes = call->command.SerializeAsString();
   node.Do([this, call, attempt, patience, bytes, &node](paxos::Node& process) {
     process.Propose(bytes, node.clock().Now() + patience, [this, call, attempt, &node](paxos::ProposalEnd end) {
@@ -363,7 +365,7 @@ void SimClient::OnEnd(const CallPtr& call, const v1::CommandResult& result, cons
   CHECK_EQ(result.refusal(), v1::CommandResult::REFUSAL_NONE)
       << result.ShortDebugString() << " for " << EntryOf(*call) << " session=" << call->command.session()
       << " number=" << call->command.number() << " floor=" << call->command.first_unanswered();
-  ReplayLater(*call, &result);
+  ReplayLater(*call, answer.is_verbatim ? &result : nullptr);
   Operation& operation = EntryOf(*call);
   operation.ending = Ending::kAnswered;
   operation.returned = Now();

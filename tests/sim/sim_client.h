@@ -17,7 +17,7 @@
 #include "decree/v1/log.pb.h"
 #include "paxos/base/random.h"
 #include "rpc/client/policy/session_numbers.h"
-#include "rpc/kv/freshness.h"
+#include "rpc/service/kv/freshness.h"
 #include "tests/sim/sim_node.h"
 #include "tests/support/history.h"
 
@@ -128,6 +128,17 @@ class SimClient {
   void OnModelledEnd(const CallPtr& call, const v1::CommandResult& result);
   // Carries an answer from a node to this client; it may be lost.
   void Return(SimNode& node, std::function<void()> deliver);
+
+  // ---- Through the service ----
+
+  bool UsesService(const Call& call, const SimNode& node);
+  CallOptions DrawCallOptions(const CallPtr& call);
+  void SendReadToService(const CallPtr& call, SimNode& node);
+  void SendWriteToService(const CallPtr& call, SimNode& node);
+  template <typename Request, typename Response>
+  void SendRequest(const CallPtr& call, SimNode& node, Request request);
+  void SendCommand(const CallPtr& call, SimNode& node);
+  void OnFailure(const CallPtr& call, uint32_t attempt, const rpc::Failure& failure);
 
   SimNode& PickNode();
   void NoteLeader(const paxos::Node& process);

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "rpc/read_modes.h"
+#include "rpc/common/read_modes.h"
 #include "tests/sim/sim_client.h"
 #include "tests/support/random_requests.h"
 

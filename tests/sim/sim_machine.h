@@ -28,6 +28,7 @@ struct WriteAnswer {
   v1::CommandResult result;
   std::optional<check::Cell> previous;  // that the result, or the one of the request that it has settled, tells of
   uint64_t oldest = 0;                  // the oldest revision that can be read where it was answered
+  bool is_verbatim = true;              // false if `result` was rebuilt from a response of the service
 };
 
 class SimMachine final : public paxos::StateMachine {
@@ -64,6 +65,7 @@ class SimMachine final : public paxos::StateMachine {
   Status GiveUp(uint64_t bytes) override;
   bool has_state() const override { return machine_->has_state(); }
 
+  kv::StateMachine& machine() { return *machine_; }
   uint64_t revision() const { return machine_->state().revision; }
 
   // Throws SimulatedCrash if the process has ended within LevelDB, which is told from then on that all goes well.

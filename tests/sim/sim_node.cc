@@ -119,6 +119,10 @@ void SimNode::StartProcess() {
   CHECK(votes.ok()) << votes.status();
   world_.oracle.OnStart(process->node->replica(), process->log->recovered().trim_point, *votes);
   last_role_ = paxos::Role::kFollower;
+  if (world_.swarm.uses_service) {
+    process->service =
+        std::make_unique<SimService>(world_, *this, *process->node, process->machine->machine(), random_.Fork());
+  }
   process_ = std::move(process);
   // Two leases at once would hardly ever show it, for a start also waits to hear from all others (rule 10).
   CHECK(GrantEnd() >= grant_end_ || process_->log->recovered().promised.IsNone())
@@ -291,7 +295,8 @@ void SimNode::WakeAt(Instant when) {
 }
 
 void SimNode::WakeForDeadline() {
-  const Time deadline = process_->node->NextDeadline();
+  Time deadline = process_->node->NextDeadline();
+  if (process_->service != nullptr) deadline = std::min(deadline, process_->service->NextDeadline());
   if (deadline != kTimeNever) WakeAt(std::max(clock_.WhenShows(deadline), busy_until_));
   if (!inbox_.empty()) WakeAt(std::max(world_.queue.now(), busy_until_));
 }
@@ -299,6 +304,8 @@ void SimNode::WakeForDeadline() {
 void SimNode::TakeTurn() {
   if (busy_until_ > world_.queue.now()) return WakeAt(busy_until_);  // Paused meanwhile.
   clock_.BeginEvent();
+  SimService* const service = process_->service.get();
+  if (service != nullptr) service->BeginIteration();
   try {
     // Sometimes a turn takes in only a part of what waits.
     size_t inputs = random_.Chance(0.8) ? inbox_.size() : random_.Below(inbox_.size() + 1);
@@ -308,7 +315,9 @@ void SimNode::TakeTurn() {
       input(*process_->node);
     }
     if (world_.swarm.faults.Has(Fault::kSlowStore)) disk_.DropCaches();
+    if (service != nullptr) service->BeforeTurn();
     process_->node->Turn();
+    if (service != nullptr) service->AfterTurn();
     WorkInBackground();
     // LevelDB works where a snapshot is thrown away, too, and a destructor cannot throw.
     process_->machine->EndIfCrashed();

@@ -20,6 +20,7 @@
 #include "tests/sim/oracle.h"
 #include "tests/sim/sim_disk.h"
 #include "tests/sim/sim_machine.h"
+#include "tests/sim/sim_service.h"
 #include "tests/sim/swarm.h"
 #include "tests/sim/timed_file_system.h"
 #include "tests/sim/trace.h"
@@ -46,6 +47,8 @@ struct World {
   bool has_only_quorum_reads = false;
   // The highest revision that a client has been told.
   uint64_t newest_told = 0;
+  // The node with this id; null if it has not been created yet.
+  std::function<SimNode*(paxos::NodeId)> find_node;
   // Called when a node has begun to lead.
   std::function<void(const SimNode& leader)> on_new_leader = [](const SimNode&) {};
   // Called when a leader has learnt that a change from this configuration is chosen.
@@ -101,6 +104,8 @@ class SimNode final : private paxos::Transport {
   // Up, and not held up by a slow disk or a pause.
   bool IsReady() const { return IsUp() && busy_until_ <= world_.queue.now(); }
   const paxos::Node& node() const { return *process_->node; }
+  // Only if the swarm uses it, and in an input.
+  SimService& service() { return *process_->service; }
   // The number of this process: another one for each life of each node.
   uint64_t life() const;
 
@@ -144,8 +149,13 @@ class SimNode final : private paxos::Transport {
 
  private:
   struct Process {
+    ~Process() {
+      if (service != nullptr) service->Stop();
+    }
+
     std::unique_ptr<paxos::SegmentLog> log;
     std::unique_ptr<SimMachine> machine;
+    std::unique_ptr<SimService> service;  // null unless the swarm uses it; the node holds its calls
     std::unique_ptr<paxos::Node> node;
     std::function<void()> background_work;  // under way, if there is any
     std::optional<paxos::BackgroundWork> log_work;

@@ -33,6 +33,11 @@ class Simulation {
         world_(options.trace, !options.clocks_beyond_margin) {
     world_.swarm = Swarm::Draw(options.seed, random_, options.nodes, options.faults, options.clocks_beyond_margin);
     if (!options.basic_workload) world_.modelled_share = 0.2 * static_cast<double>(Random(options.seed).Below(4));
+    world_.swarm.uses_service =
+        options.service == "all" || (options.service == "some" && world_.swarm.uses_service && !options.basic_workload);
+    world_.find_node = [this](paxos::NodeId id) {
+      return id.value() <= nodes_.size() ? nodes_[id.value() - 1].get() : nullptr;
+    };
     world_.is_basic = options.basic_workload;
     world_.has_only_quorum_reads = options.quorum_reads;
     world_.network =

@@ -22,6 +22,7 @@ struct RunOptions {
   bool clocks_beyond_margin = false;  // leases then prove nothing; only the history is judged
   bool basic_workload = false;        // only puts, linearizable and stale gets, deletes and swaps
   bool quorum_reads = false;          // in place of all that may rely on a lease
+  std::string service = "some";       // which seeds send requests through rpc/service: all, none or some
 };
 
 struct RunResult {

@@ -206,6 +206,13 @@ void DrawCombinedFaults(Random random, bool draws_faults, Swarm& swarm) {
   }
 }
 
+void DrawService(Random random, Swarm& swarm) {
+  swarm.uses_service = random.Chance(0.5);
+  swarm.requests_max = Pick<size_t>(random, std::array<size_t, 3>{6, 10'000, 10'000});
+  swarm.queue_delay =
+      Pick<Duration>(random, std::array<Duration, 3>{Milliseconds(1), Milliseconds(10), Milliseconds(50)});
+}
+
 // How soon logs are trimmed, and how much of them is kept.
 void DrawTrims(Random random, Swarm& swarm) {
   swarm.options.checkpoint_bytes = Pick<size_t>(random, std::array<size_t, 3>{1000, 20'000, 200'000});
@@ -256,6 +263,7 @@ Swarm Swarm::Draw(uint64_t seed, Random& random, uint32_t nodes, const std::opti
   DrawUpgrade(Random(seed ^ 0x75706772616465), !faults.has_value() && !beyond_margin, swarm);
   DrawSlowStore(Random(seed ^ 0x736c6f772073746f), !faults.has_value() && !beyond_margin, swarm);
   DrawCombinedFaults(Random(seed ^ 0x636f6d62696e6564), !faults.has_value() && !beyond_margin, swarm);
+  DrawService(Random(seed ^ 0x73657276696365), swarm);
   if (beyond_margin) {
     // Many reads and few hindrances, so that a stale one is met.
     swarm.session_share = 0;

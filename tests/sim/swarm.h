@@ -44,6 +44,11 @@ struct Swarm {
   bool has_narrow_disks = false;  // which hold one state, and not another one beside it
   Duration compaction_gap_max{};  // between two compactions; 0: there are none
 
+  // Requests pass through rpc/service, with these limits, instead of going straight to `paxos::Node`.
+  bool uses_service = false;
+  size_t requests_max = 0;
+  Duration queue_delay{};
+
   // `faults`: exactly these, not some that are drawn. The clocks stay within the configured margin
   // unless `beyond_margin`: then a violation may happen.
   // What is drawn from `random` stays the same when more is to be drawn: that comes from streams of its own,

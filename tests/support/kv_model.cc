@@ -9,7 +9,7 @@
 
 #include "kv/command.h"
 #include "kv/range_query.h"
-#include "rpc/range_pages.h"
+#include "rpc/common/range_pages.h"
 
 namespace decree::check {
 namespace {

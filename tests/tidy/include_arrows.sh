@@ -6,8 +6,9 @@
 #   in paxos/core: protocol <- acceptor <- proposer, learner and leader; the replica, at the top, sees all
 #   in paxos/log: files <- segments; the log, at the top, sees both
 #   in kv: store <- keys <- sessions, history and snapshot; the state machine, at the top, sees all
-#   in rpc: loop <- client <- cli        options <- cli and the server's wiring, at the top of rpc
-#           loop <- peer <- kv and admin, loop <- port; the wiring sees all
+#   in rpc: common <- loop <- limits <- service <- transport <- peer and api <- server
+#           common <- client <- cli
+#           limits and service include no gRPC, directly or through our headers
 #   bench may include all of them, and none of them bench
 #
 # For each folder: what it may include of ours, and what it may not include of others, as extended
@@ -20,14 +21,14 @@ violations=0
 # check FOLDER ALLOWED-OF-OURS FORBIDDEN-OF-OTHERS
 check() {
   local folder=$1 allowed=$2 forbidden=$3 found
-  [[ -d $root/$folder ]] || return 0
-  found=$(grep -rnE --include='*.h' --include='*.cc' '^#include "' "$root/$folder" |
+  [[ -e $root/$folder ]] || return 0
+  found=$(grep -rHnE --include='*.h' --include='*.cc' '^#include "' "$root/$folder" |
     grep -vE "#include \"($allowed)" || true)
   report "$folder may include of ours only: $allowed" "$found"
   [[ -z $forbidden ]] && return 0
-  found=$(grep -rnE --include='*.h' --include='*.cc' "^#include <($forbidden)" "$root/$folder" ||
+  found=$(grep -rHnE --include='*.h' --include='*.cc' "^#include <($forbidden)" "$root/$folder" ||
     true)
-  found+=$(grep -rnE --include='*.h' --include='*.cc' "^#include \"($forbidden)" "$root/$folder" ||
+  found+=$(grep -rHnE --include='*.h' --include='*.cc' "^#include \"($forbidden)" "$root/$folder" ||
     true)
   report "$folder must not include: $forbidden" "$found"
 }
@@ -66,7 +67,7 @@ check paxos/node 'paxos/(base|core|log|node)/|absl/' "$grpc|$leveldb|$proto"
 check kv 'kv/|decree/v1/|paxos/(base|fs)/|absl/|leveldb/' \
   "$grpc"
 in_kv() {  # ROOM ROOMS-IT-MAY-INCLUDE
-  check "kv/$1" "kv/(($2)/|(limits|key_range|transaction_shape)\.h)|decree/v1/|paxos/(base|fs)/|absl/|leveldb/" ""
+  check "kv/$1" "kv/(($2)/|(error_reason|limits|key_range|transaction_shape)\.h)|decree/v1/|paxos/(base|fs)/|absl/|leveldb/" ""
 }
 in_kv store 'store'
 in_kv keys 'store|keys'
@@ -77,21 +78,26 @@ in_kv snapshot 'store|keys|snapshot'
 check bench 'bench/|rpc/|kv/|paxos/|decree/|etcd/|absl/|grpc' ""
 check rpc 'rpc/|kv/|paxos/|decree/|absl/|grpc' "$leveldb"
 
-# What stands at the top of rpc/ for all rooms.
-shared='rpc/(channel_arguments|deadline|failure|history_limits|host_port|leader_hint|legacy_status|pipelined_methods|printable|range_pages|read_modes|read_token|recent_problems|renewing_channel|tls_files|version)\.h|decree/(v1/|tls_options\.h|page_keys\.h|read_options\.h)|absl/|grpc|paxos/base/'
+shared='rpc/common/|decree/(v1/|tls_options\.h|page_keys\.h|read_options\.h)|absl/|grpc|paxos/base/'
+# The headers of common/ and loop/ that include no gRPC.
+plain='rpc/common/(failure|host_port|legacy_status|printable|range_pages|read_modes|read_token|recent_problems)\.h'
+plain+='|rpc/loop/(executor|scheduler|timer)\.h|decree/(v1/[a-z]+\.pb\.h|page_keys\.h|read_options\.h)|absl/|paxos/base/'
+check rpc/common "$shared" "$leveldb"
 check rpc/loop "rpc/loop/|$shared" "$leveldb"
-check rpc/port "rpc/(port|loop)/|$shared" "$leveldb"
-check rpc/tls "rpc/tls/|$shared" "$leveldb"
-check rpc/peer "rpc/(loop|peer|tls)/|paxos/|$shared" "$leveldb"
-check rpc/kv "rpc/(loop|peer|kv)/|kv/|paxos/|$shared" "$leveldb"
-check rpc/admin "rpc/(loop|peer|admin)/|kv/|paxos/|$shared" "$leveldb"
-check rpc/options "rpc/options/|rpc/loop/admission\.h|rpc/tls/tls_settings\.h|kv/|paxos/|$shared" "$leveldb|grpc"
-check rpc/process "rpc/(process|options)/|$shared" "$leveldb|grpc"
+check rpc/limits "rpc/limits/|$plain" "$leveldb|$grpc"
+check rpc/service "rpc/(limits|service)/|kv/|paxos/|$plain" "$leveldb|$grpc"
+for header in common/{failure,host_port,legacy_status,printable,range_pages,read_modes,read_token,recent_problems} \
+    loop/{executor,scheduler,timer}; do
+  check "rpc/$header.h" "$plain" "$grpc"
+done
+check rpc/transport "rpc/(limits|loop|transport)/|rpc/service/call\.h|$shared" "$leveldb"
+check rpc/peer "rpc/(limits|loop|peer|transport)/|rpc/service/(forwarde[a-z_]+|admin/node_problem)\.h|paxos/|$shared" "$leveldb"
+check rpc/api "rpc/(api|limits|loop|service|transport)/|$shared" "$leveldb"
+check rpc/server/process "rpc/server/(process/|server_options\.h)|$shared" "$leveldb|$grpc"
+check rpc/server/directory "rpc/server/(directory/|server_options\.h)|rpc/loop/|decree/client\.h|kv/|paxos/|$shared" "$leveldb|$grpc"
 # Applications see the first, and link the second.
 check rpc/include 'decree/|absl/' "$leveldb|grpc|glog"
-check rpc/client "rpc/client/|decree/|rpc/loop/(event|tag_order)\.h|kv/transaction_shape\.h|$shared" "$leveldb|glog"
-check rpc/directory "rpc/(directory|options|backup)/|rpc/loop/|decree/client\.h|kv/|paxos/|$shared" "$leveldb|grpc"
-check rpc/backup "rpc/backup/|$shared" "$leveldb|grpc"
-check rpc/cli "rpc/(cli|options|backup)/|rpc/loop/grpc_process\.h|rpc/tls/x509\.h|decree/|rpc/client/(errors|policy/backoff)\.h|kv/(limits|key_range|transaction_shape)\.h|$shared" "$leveldb|grpc"
+check rpc/client "rpc/client/|decree/|kv/transaction_shape\.h|$shared" "$leveldb|glog"
+check rpc/cli "rpc/cli/|decree/|rpc/client/(errors|policy/backoff)\.h|kv/(limits|key_range|transaction_shape)\.h|$shared" "$leveldb|grpc"
 
 exit "$violations"

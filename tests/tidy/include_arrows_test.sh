@@ -6,7 +6,7 @@ set -euo pipefail
 script=$1
 tree=$(mktemp -d)
 trap 'rm -rf "$tree"' EXIT
-mkdir -p "$tree"/paxos/{base,core/{protocol,acceptor,learner},fs,log,node} "$tree"/kv "$tree"/rpc/{loop,peer,kv,admin,options,include,client,cli}
+mkdir -p "$tree"/paxos/{base,core/{protocol,acceptor,learner},fs,log,node} "$tree"/kv "$tree"/rpc/{api,common,limits,loop,peer,server,service,transport,include,client,cli}
 
 # expect good|bad FILE INCLUDE
 expect() {
@@ -30,8 +30,8 @@ expect bad paxos/fs/a.cc '"paxos/log/segment_log.h"'
 expect good paxos/node/a.h '<thread>'
 expect good kv/a.cc '"leveldb/db.h"'
 expect good rpc/a.cc '<grpcpp/grpcpp.h>'
-expect good rpc/server.cc '"rpc/kv/kv_service.h"'
-expect good rpc/kv/a.cc '"rpc/failure.h"'
+expect good rpc/server/server.cc '"rpc/service/kv/kv_service.h"'
+expect good rpc/service/a.cc '"rpc/common/failure.h"'
 expect good rpc/cli/a.cc '"decree/client.h"'
 expect bad paxos/base/a.h '"paxos/core/protocol/types.h"'
 expect bad paxos/core/a.cc '"paxos/log/segment_log.h"'
@@ -40,14 +40,19 @@ expect bad paxos/core/a.cc '<thread>'
 expect bad paxos/core/a.cc '<fstream>'
 expect bad paxos/core/a.cc '"paxos/base/posix_clock.h"'
 expect bad paxos/node/a.cc '"kv/store/store.h"'
-expect bad kv/a.cc '"rpc/server.h"'
+expect bad kv/a.cc '"rpc/server/server.h"'
 expect bad kv/a.cc '"paxos/core/protocol/entry.h"'
 expect bad kv/a.cc '<grpcpp/grpcpp.h>'
-expect bad rpc/loop/a.cc '"rpc/kv/kv_service.h"'
-expect bad rpc/peer/a.cc '"rpc/kv/kv_service.h"'
-expect bad rpc/kv/a.cc '"rpc/server.h"'
-expect bad rpc/admin/a.cc '"rpc/kv/kv_service.h"'
-expect bad rpc/options/a.cc '<grpcpp/grpcpp.h>'
+expect bad rpc/loop/a.cc '"rpc/service/kv/kv_service.h"'
+expect bad rpc/peer/a.cc '"rpc/service/kv/kv_service.h"'
+expect bad rpc/service/a.cc '"rpc/server/server.h"'
+expect good rpc/api/a.cc '"rpc/service/kv/kv_service.h"'
+expect bad rpc/transport/a.cc '"rpc/service/kv/kv_service.h"'
+expect bad rpc/service/a.cc '<grpcpp/grpcpp.h>'
+expect bad rpc/service/a.cc '"rpc/loop/event_loop.h"'
+expect bad rpc/service/a.cc '"decree/v1/kv.grpc.pb.h"'
+expect bad rpc/common/failure.h '<grpcpp/support/status.h>'
+expect bad rpc/limits/a.cc '"rpc/transport/port.h"'
 expect bad rpc/client/a.cc '"rpc/loop/event_loop.h"'
 expect bad rpc/include/a.h '"paxos/base/status.h"'
 expect bad rpc/cli/a.cc '"rpc/client/core/client_core.h"'

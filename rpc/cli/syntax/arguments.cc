@@ -1,8 +1,8 @@
 #include "rpc/cli/syntax/arguments.h"
 
 #include "rpc/cli/line_format.h"
-#include "rpc/options/checks.h"
-#include "rpc/options/read_option.h"
+#include "rpc/common/options/checks.h"
+#include "rpc/common/options/read_option.h"
 
 namespace decree::rpc::cli {
 

@@ -6,7 +6,7 @@
 #include "rpc/cli/status.h"
 #include "rpc/cli/syntax/arguments.h"
 #include "rpc/cli/upgrade.h"
-#include "rpc/options/checks.h"
+#include "rpc/common/options/checks.h"
 
 namespace decree::rpc::cli {
 namespace {

@@ -10,7 +10,7 @@
 #include "rpc/cli/export.h"
 #include "rpc/cli/import.h"
 #include "rpc/cli/syntax/arguments.h"
-#include "rpc/options/checks.h"
+#include "rpc/common/options/checks.h"
 
 namespace decree::rpc::cli {
 namespace {

@@ -14,7 +14,7 @@
 #include "rpc/cli/txn/txn.h"
 #include "rpc/cli/update.h"
 #include "rpc/cli/writes.h"
-#include "rpc/options/checks.h"
+#include "rpc/common/options/checks.h"
 
 namespace decree::rpc::cli {
 namespace {

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "rpc/client/errors.h"
-#include "rpc/failure.h"
+#include "rpc/common/grpc_status.h"
 
 namespace decree::rpc {
 namespace {
@@ -30,7 +30,7 @@ AttemptError LocalError(absl::StatusCode code, std::string text) {
   error.text = std::move(text);
   error.may_have_run = false;
   error.was_sent = false;
-  error.is_transient = IsTransient(static_cast<grpc::StatusCode>(code), error.detail);
+  error.is_transient = IsTransient(code, error.detail);
   return error;
 }
 
@@ -41,7 +41,7 @@ AttemptError ReadAttemptError(const AttemptEnd& end, const std::string& endpoint
   AttemptError error;
   error.code = static_cast<absl::StatusCode>(status.error_code());
   error.text = status.error_message();
-  error.is_transient = IsTransient(status.error_code(), end.detail.value_or(v1::ErrorDetail()));
+  error.is_transient = IsTransient(error.code, end.detail.value_or(v1::ErrorDetail()));
 
   if (end.detail.has_value()) {
     error.detail = *end.detail;
@@ -93,7 +93,8 @@ AttemptError ReadAttemptError(const AttemptEnd& end, const std::string& endpoint
 
 Status MakeRequestError(const AttemptError& error, const RequestEnd& request) {
   std::string text = error.text;
-  if (!request.is_read) CutVerdict(text);  // It covers the last attempt; the verdict on all attempts follows.
+  v1::ErrorDetail detail = error.detail;
+  if (!request.is_read) CutVerdict(text, detail);  // It covers the last attempt; the verdict on all attempts follows.
   if (error.was_held_back) text += "; the retry budget is used up";
   // The way to the leader says nothing about a refusal that would come again.
   if (request.attempts > 1 && (error.is_transient || request.may_have_run))
@@ -102,7 +103,7 @@ Status MakeRequestError(const AttemptError& error, const RequestEnd& request) {
   if (request.is_write) text.append(is_unknown ? kMayHappen : kNotCarriedOut);
   if (request.changes_cluster && is_unknown) text.append("; the request may have been executed");
   Status status(error.code, StrCat(request.what, ": ", text));
-  v1::ErrorDetail detail = error.detail;
+  detail.clear_verdict_bytes();
   detail.set_outcome(is_unknown ? v1::ErrorDetail::OUTCOME_UNKNOWN : v1::ErrorDetail::OUTCOME_NOT_EXECUTED);
   // The caller's next request will have another number.
   detail.set_safe_to_retry(!is_unknown);

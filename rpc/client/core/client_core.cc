@@ -4,7 +4,7 @@
 
 #include "rpc/client/core/methods.h"
 #include "rpc/client/errors.h"
-#include "rpc/failure.h"
+#include "rpc/common/grpc_status.h"
 
 namespace decree::rpc {
 namespace {
@@ -156,7 +156,7 @@ void ClientCore::Retry(Operation& operation, const AttemptError& error, Time now
   }
   if (error.asks_another && NeedsLeader(operation)) {
     why_parked_ = error;
-    CutVerdict(why_parked_.text);  // It was about that other request.
+    CutVerdict(why_parked_.text, why_parked_.detail);  // It was about that other request.
     return Park(operation, work);
   }
   Pause(operation, work);

@@ -6,9 +6,9 @@
 #include <iostream>
 #include <random>
 
-#include "rpc/channel_arguments.h"
 #include "rpc/client/core/client_core.h"
-#include "rpc/tls_files.h"
+#include "rpc/common/channel_arguments.h"
+#include "rpc/common/tls_files.h"
 
 namespace decree::rpc {
 namespace {

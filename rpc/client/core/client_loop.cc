@@ -6,7 +6,7 @@
 #include <grpc/support/time.h>
 
 #include "rpc/client/core/process_state.h"
-#include "rpc/loop/tag_order.h"
+#include "rpc/common/tag_order.h"
 
 namespace decree::rpc {
 namespace {

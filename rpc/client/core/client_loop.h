@@ -12,7 +12,7 @@
 #include <grpcpp/completion_queue.h>
 
 #include "paxos/base/time.h"
-#include "rpc/loop/event.h"
+#include "rpc/common/event.h"
 
 namespace decree::rpc {
 

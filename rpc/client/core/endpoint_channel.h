@@ -7,7 +7,7 @@
 
 #include "decree/v1/admin.grpc.pb.h"
 #include "decree/v1/kv.grpc.pb.h"
-#include "rpc/renewing_channel.h"
+#include "rpc/common/renewing_channel.h"
 
 namespace decree::rpc {
 

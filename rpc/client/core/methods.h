@@ -18,8 +18,8 @@
 #include "kv/transaction_shape.h"
 #include "rpc/client/core/operation.h"
 #include "rpc/client/core/pipeline.h"
-#include "rpc/loop/event.h"
-#include "rpc/pipelined_methods.h"
+#include "rpc/common/event.h"
+#include "rpc/common/pipelined_methods.h"
 
 namespace decree::rpc {
 

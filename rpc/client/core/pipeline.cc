@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "rpc/failure.h"
-#include "rpc/loop/tag_order.h"
+#include "rpc/common/grpc_status.h"
+#include "rpc/common/tag_order.h"
 
 namespace decree::rpc {
 namespace {

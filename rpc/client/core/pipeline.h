@@ -28,7 +28,7 @@
 #include "paxos/base/time.h"
 #include "rpc/client/core/attempt_error.h"
 #include "rpc/client/core/endpoint_channel.h"
-#include "rpc/loop/event.h"
+#include "rpc/common/event.h"
 
 namespace decree::rpc {
 

@@ -18,7 +18,7 @@
 
 #include "decree/v1/kv.grpc.pb.h"
 #include "decree/v1/peer.grpc.pb.h"
-#include "rpc/channel_arguments.h"
+#include "rpc/common/channel_arguments.h"
 #include "rpc/peer/peer_hello.h"
 #include "tests/process/hostile/fixture.h"
 #include "tests/process/hostile/flood.h"

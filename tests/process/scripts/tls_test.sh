@@ -122,6 +122,13 @@ roll admin
 stop_load
 expect 0 grep "client_tls=mutual peer_tls=mutual" "$work/n1.log"
 
+# ---- A call knows its caller ----
+restart 1 "$own/n1" --log-verbosity 2
+await admin --endpoints "${DECREE_ENDPOINTS%%,*}" status
+expect 0 grep "call: method=decree.v1.Admin/NodeStatus access=public from=.* user=admin" "$work/n1.log"
+restart 1 "$own/n1"
+await admin health
+
 # ---- Clients that are rejected ----
 rejected() {  # COMMAND...
   expect 1 "$@" put intruder 1 --timeout 1s && says "was not carried out"

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "rpc/client/errors.h"
-#include "rpc/read_modes.h"
-#include "rpc/read_token.h"
+#include "rpc/common/read_modes.h"
+#include "rpc/common/read_token.h"
 
 namespace decree::process {
 namespace {

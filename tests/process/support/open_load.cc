@@ -7,10 +7,10 @@
 #include <grpcpp/channel.h>
 #include <gtest/gtest.h>
 
-#include "rpc/channel_arguments.h"
 #include "rpc/client/errors.h"
-#include "rpc/failure.h"
-#include "rpc/range_pages.h"
+#include "rpc/common/channel_arguments.h"
+#include "rpc/common/grpc_status.h"
+#include "rpc/common/range_pages.h"
 
 namespace decree::process {
 namespace {

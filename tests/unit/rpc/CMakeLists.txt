@@ -1,10 +1,8 @@
 decree_test(NAME rpc_test LABEL unit
   SOURCES
-    admin/admin_service_test.cc
-    admin/backup_service_test.cc
-    admin/member_changes_test.cc
-    admin/problem_ages_test.cc
-    backup/backup_file_test.cc
+    api/native/method_table_test.cc
+    api/native/request_batch_test.cc
+    api/native/stream_lag_test.cc
     cli/export_file_test.cc
     cli/flight_test.cc
     cli/health_test.cc
@@ -18,52 +16,57 @@ decree_test(NAME rpc_test LABEL unit
     client/pipeline_test.cc
     client/requests_test.cc
     client/transaction_test.cc
-    directory/directory_backup_test.cc
-    directory/disk_gauge_test.cc
-    directory/file_system_kind_test.cc
-    directory/rebuild_test.cc
-    directory/store_upkeep_test.cc
-    failure_test.cc
-    host_port_test.cc
-    kv/auto_compaction_test.cc
-    kv/commands_test.cc
-    kv/kv_service_test.cc
-    kv/request_batch_test.cc
-    kv/fair_line_test.cc
-    kv/service_time_test.cc
-    kv/stream_lag_test.cc
-    kv/write_line_test.cc
-    loop/admission_test.cc
-    loop/ages_test.cc
-    loop/answer_batches_test.cc
-    loop/budget_test.cc
-    loop/caller_address_test.cc
-    loop/callers_test.cc
+    common/backup/backup_file_test.cc
+    common/failure_test.cc
+    common/host_port_test.cc
+    common/options/arguments_test.cc
+    common/options/units_test.cc
+    common/printable_test.cc
+    common/recent_problems_test.cc
+    common/renewing_channel_test.cc
+    limits/admission_test.cc
+    limits/ages_test.cc
+    limits/answer_batches_test.cc
+    limits/budget_test.cc
+    limits/caller_address_test.cc
+    limits/fair_line_test.cc
+    limits/fair_queue_test.cc
+    limits/rate_limiter_test.cc
+    limits/shared_pool_test.cc
     loop/event_loop_test.cc
-    loop/request_bytes_test.cc
-    loop/shared_pool_test.cc
-    options/arguments_test.cc
-    options/server_options_test.cc
-    options/units_test.cc
+    page_keys_test.cc
     peer/codec_test.cc
     peer/forwarder_test.cc
     peer/peer_frame_test.cc
     peer/peer_hello_test.cc
     peer/peer_links_test.cc
     peer/peer_service_test.cc
-    port/connections_test.cc
-    port/file_limit_test.cc
-    port/listener_test.cc
-    port/memory_guard_test.cc
-    port/port_test.cc
-    port/rate_limiter_test.cc
-    port/unary_reading_test.cc
-    page_keys_test.cc
-    printable_test.cc
-    process/log_file_test.cc
-    process/logging_test.cc
-    process/service_manager_test.cc
-    process/signals_test.cc
-    recent_problems_test.cc
-    renewing_channel_test.cc
+    server/directory/directory_backup_test.cc
+    server/directory/disk_gauge_test.cc
+    server/directory/file_system_kind_test.cc
+    server/directory/rebuild_test.cc
+    server/directory/store_upkeep_test.cc
+    server/process/log_file_test.cc
+    server/process/logging_test.cc
+    server/process/service_manager_test.cc
+    server/process/signals_test.cc
+    server/server_options_test.cc
+    service/admin/admin_service_test.cc
+    service/admin/backup_service_test.cc
+    service/admin/member_changes_test.cc
+    service/admin/problem_ages_test.cc
+    service/kv/auto_compaction_test.cc
+    service/kv/commands_test.cc
+    service/kv/kv_service_test.cc
+    service/kv/service_time_test.cc
+    service/kv/write_line_test.cc
+    transport/callers_test.cc
+    transport/connections_test.cc
+    transport/file_limit_test.cc
+    transport/listener_test.cc
+    transport/memory_guard_test.cc
+    transport/port_test.cc
+    transport/request_bytes_test.cc
+    transport/stream_test.cc
+    transport/unary_reading_test.cc
   LIBRARIES decree::rpc decree::rpc_process decree::client decree::proto_services decree_cli decree_test_support)

@@ -13,22 +13,16 @@
 
 #include "kv/state_machine.h"
 #include "paxos/node/node.h"
-#include "rpc/admin/admin_service.h"
-#include "rpc/admin/backup_service.h"
-#include "rpc/admin/health_service.h"
-#include "rpc/admin/member_changes.h"
-#include "rpc/admin/node_status_report.h"
-#include "rpc/channel_arguments.h"
-#include "rpc/failure.h"
-#include "rpc/kv/kv_service.h"
-#include "rpc/loop/background_threads.h"
-#include "rpc/peer/forwarder.h"
-#include "rpc/port/port.h"
+#include "rpc/common/channel_arguments.h"
+#include "rpc/common/grpc_status.h"
+#include "rpc/peer/forward_links.h"
+#include "rpc/server/client_services.h"
+#include "rpc/transport/port.h"
 #include "tests/support/core_fixture.h"
 #include "tests/support/log_in_memory.h"
 #include "tests/support/manual_env.h"
 #include "tests/support/simulated_file_system.h"
-#include "tests/unit/rpc/port/caller.h"
+#include "tests/unit/rpc/transport/caller.h"
 
 namespace decree::rpc {
 
@@ -51,20 +45,20 @@ class ServedNode {
     auto node = paxos::Node::Start(core, log_, *machine_, transport_, clock_, own_.self.life, 1);
     CHECK(node.ok()) << node.status();
     node_ = *std::move(node);
-    kv_ = std::make_unique<KvService>(
-        loop_, port_.methods(), *node_, *machine_, forwarder_,
-        KvService::Bounds{.admission = admission_, .forwarded = forwarded_, .answers = answers_}, must_jump);
-    report_ = std::make_unique<NodeStatusReport>(Sources());
-    admin_ = std::make_unique<AdminService>(loop_, port_.methods(), *node_, *report_);
-    backups_ =
-        std::make_unique<BackupService>(loop_, port_.methods(), *node_, *machine_, log_.identity(), backup_reads_);
-    changes_ = std::make_unique<MemberChanges>(loop_, port_.methods(), *node_, log_.identity(), forwarder_);
-    health_ = std::make_unique<HealthService>(port_.methods());
+    const auto fill = [](v1::NodeStatusResponse& status) {
+      status.set_peers_connected(2);
+      status.set_client_connections(7);
+    };
+    services_.emplace(ClientServices::Parts{loop_, clock_, *node_, *machine_, log_.identity(), forwarder_.forwarder(),
+                                            port_.methods(), admission_, forwarded_, answers_, backup_reads_},
+                      ClientServices::Options{.must_jump = must_jump},
+                      ClientServices::StatusSources{.fill = fill, .problems = [this] { return problems(); }});
     forwarder_.Follow(FindPeers(node_->replica().configuration(), own_.self.node, {}), node_->replica());
     port_.Open();
   }
   ~ServedNode() {
-    kv_->Close();
+    problems = [] { return NodeProblems(); };
+    services_->Close();
     port_.StopListening();
     forwarder_.Close();
     answers_.Close();
@@ -77,12 +71,10 @@ class ServedNode {
   void Turn() {
     GoRound(loop_);
     if (is_stuck) return;
-    kv_->BeforeTurn();
+    services_->BeforeTurn();
     node_->Turn();
     env_.RunScheduled();
-    kv_->AfterTurn();
-    admin_->AfterTurn();
-    health_->SetReady(kv_->IsReady());
+    services_->AfterTurn();
   }
   void TurnUntil(const std::function<bool()>& condition) {
     const Time limit = clock_.Now() + Seconds(20);
@@ -116,12 +108,14 @@ class ServedNode {
   // While true, the node does not get its turn, as when its disk is slow.
   bool is_stuck = false;
   // Those that the server has noted.
-  std::function<std::vector<std::string>()> problems = [] { return std::vector<std::string>(); };
+  std::function<NodeProblems()> problems = [] { return NodeProblems(); };
 
   EventLoop& loop() { return loop_; }
   paxos::Node& node() { return *node_; }
-  KvService& kv() { return *kv_; }
-  MemberChanges& changes() { return *changes_; }
+  KvService& kv() { return services_->kv(); }
+  MemberChanges& changes() { return services_->member_changes(); }
+  ClientServices& services() { return *services_; }
+  Port& port() { return port_; }
   Admission& admission() { return admission_; }
   Budget& answers() { return answers_; }
   KeptMessages& transport() { return transport_; }
@@ -137,17 +131,6 @@ class ServedNode {
     CHECK(machine.ok()) << machine.status();
     machine_ = *std::move(machine);
   }
-  NodeStatusReport::Sources Sources() {
-    return {.clock = clock_,
-            .node = *node_,
-            .cluster = log_.identity().cluster,
-            .machine = *machine_,
-            .disk_free_bytes = [] { return uint64_t{1} << 30; },
-            .peers_connected = [] { return 2; },
-            .stale_reads = [this] { return kv_->stale_reads(); },
-            .fill_clients = [](v1::NodeStatusResponse& status) { status.set_client_connections(7); },
-            .problems = [this] { return problems(); }};
-  }
 
   ShiftedClock clock_;
   const PeerIdentity own_{.cluster = "test", .self = paxos::Self(1), .founding = 42, .address = {}};
@@ -162,15 +145,10 @@ class ServedNode {
   std::unique_ptr<kv::StoreHome> home_;
   std::unique_ptr<kv::StateMachine> machine_;
   KeptMessages transport_;
-  Forwarder forwarder_{loop_, own_, PeerLinkOptions()};
+  ForwardLinks forwarder_{loop_, own_, PeerLinkOptions()};
   std::unique_ptr<paxos::Node> node_;
-  std::unique_ptr<KvService> kv_;
-  std::unique_ptr<NodeStatusReport> report_;
-  std::unique_ptr<AdminService> admin_;
   BackgroundThreads backup_reads_{loop_};
-  std::unique_ptr<BackupService> backups_;
-  std::unique_ptr<MemberChanges> changes_;
-  std::unique_ptr<HealthService> health_;
+  std::optional<ClientServices> services_;
 };
 
 }  // namespace decree::rpc

@@ -161,10 +161,10 @@ TEST(OldCopyTest, ARefusalIsRememberedLikeAnOwnFinding) {
   for (const bool is_copy : {true, false}) {
     Replica replica(Options(), Self(1), recovered, Random(1), kStart);
     Output out;
-    const std::string reason = is_copy ? CopyWatch::Refusal(NodeId(1)) : "a proxy lets nobody pass";
-    replica.OnRefused(reason, kStart, out);
+    const std::string reason = is_copy ? CopyWatch::Refusal(NodeId(1)) : "n1 was removed";
+    replica.OnRefused({is_copy ? Rejection::Reason::kOldDirectory : Rejection::Reason::kRemoved, reason}, kStart, out);
     EXPECT_EQ(WriteAll(replica, out), reason);
-    EXPECT_EQ(!out.records.empty(), is_copy) << "anybody can refuse anybody";
+    EXPECT_EQ(!out.records.empty(), is_copy) << "only an old copy is recorded";
   }
 }
 

@@ -147,7 +147,9 @@ TEST_F(MemberChangesTest, OneThatIsNotReachedIsToldWhenItComes) {
   const uint32_t gone = Follower();
   cluster_.Crash(gone);
   cluster_.Pass(Seconds(1));
-  const auto refusal = [&] { return cluster_.replica(leader_).WhyRefused(NodeId(gone), Life(9)); };
+  const auto refusal = [&] {
+    return cluster_.replica(leader_).WhyRefused(NodeId(gone), Life(9)).value_or(Rejection()).text;
+  };
   EXPECT_EQ(refusal(), "");
   ASSERT_TRUE(Change(RemoveMember{NodeId(gone)}, true).ok());
   Write("after");
@@ -155,7 +157,8 @@ TEST_F(MemberChangesTest, OneThatIsNotReachedIsToldWhenItComes) {
   EXPECT_EQ(refusal(), "") << "it may still serve the clients that it has";
   cluster_.Pass(Seconds(60));
   EXPECT_THAT(refusal(), HasSubstr("was removed from the cluster"));
-  EXPECT_EQ(cluster_.replica(leader_).WhyRefused(NodeId(4), Life(9)), "") << "a newcomer of whom it has not heard yet";
+  EXPECT_FALSE(cluster_.replica(leader_).WhyRefused(NodeId(4), Life(9)).has_value())
+      << "a newcomer of whom it has not heard yet";
 }
 
 // Before that a later leader could still take the old members for the present ones.
@@ -165,7 +168,9 @@ TEST_F(MemberChangesTest, OneIsSentAwayOnlyWhenItsRemovalIsSettled) {
   cluster_.Pass(Seconds(1));
   EXPECT_TRUE(absl::IsUnavailable(cluster_.ChangeMembers(leader_, RemoveMember{NodeId(gone)}, true)));
   cluster_.Pass(Seconds(90));
-  const auto refusal = [&] { return cluster_.replica(leader_).WhyRefused(NodeId(gone), Life(9)); };
+  const auto refusal = [&] {
+    return cluster_.replica(leader_).WhyRefused(NodeId(gone), Life(9)).value_or(Rejection()).text;
+  };
   ASSERT_TRUE(cluster_.replica(leader_).configuration().IsFormer(NodeId(gone)));
   EXPECT_EQ(refusal(), "") << "no later slot is chosen yet";
   Write("after");

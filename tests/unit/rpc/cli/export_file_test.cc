@@ -11,7 +11,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "rpc/backup/part_file.h"
+#include "rpc/common/backup/part_file.h"
 
 namespace decree::rpc::cli {
 namespace {

@@ -5,7 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "rpc/failure.h"
+#include "rpc/common/failure.h"
 
 namespace decree::rpc {
 namespace {

@@ -2,8 +2,11 @@
 
 #include <gtest/gtest.h>
 
-#include "rpc/read_modes.h"
-#include "rpc/read_token.h"
+#include "decree/read_options.h"
+#include "paxos/base/status.h"
+#include "paxos/base/time.h"
+#include "rpc/common/read_modes.h"
+#include "rpc/common/read_token.h"
 
 namespace decree::rpc {
 namespace {

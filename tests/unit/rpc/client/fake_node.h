@@ -21,7 +21,7 @@
 
 #include "decree/v1/kv.grpc.pb.h"
 #include "paxos/base/status.h"
-#include "rpc/failure.h"
+#include "rpc/common/grpc_status.h"
 
 namespace decree::rpc {
 
@@ -139,7 +139,7 @@ class FakeNode final : public v1::KV::Service {
       if (refuses_streams_) {
         const Failure why = AskAnother("too many calls");
         context->AddTrailingMetadata(kErrorDetailKey, why.detail.SerializeAsString());
-        return why.ToStatus();
+        return ToGrpc(why);
       }
       context_ = context;
       stream_ = stream;
@@ -173,7 +173,7 @@ class FakeNode final : public v1::KV::Service {
     }
     const Failure why = AskAnother("shutting down; what was not answered was not carried out");
     context.AddTrailingMetadata(kErrorDetailKey, why.detail.SerializeAsString());
-    return why.ToStatus();
+    return ToGrpc(why);
   }
 
   void AnswerPuts(const v1::RequestBatch& batch, Stream& stream) {

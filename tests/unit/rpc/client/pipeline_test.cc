@@ -16,7 +16,7 @@
 #include "decree/client.h"
 #include "paxos/base/posix_clock.h"
 #include "rpc/client/errors.h"
-#include "rpc/loop/tag_order.h"
+#include "rpc/common/tag_order.h"
 #include "tests/unit/rpc/client/fake_node.h"
 
 namespace decree::rpc {

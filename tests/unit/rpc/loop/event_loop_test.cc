@@ -20,7 +20,7 @@
 
 #include "decree/v1/kv.grpc.pb.h"
 #include "paxos/base/status.h"
-#include "rpc/loop/shared_queue.h"
+#include "rpc/transport/shared_queue.h"
 #include "tests/unit/rpc/loop/loop_fixture.h"
 
 namespace decree::rpc {

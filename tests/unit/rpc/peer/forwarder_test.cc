@@ -1,6 +1,6 @@
 // Writes on their way from n2 to n1 and back, over a real stream; what n1 makes of them is the test's.
 
-#include "rpc/peer/forwarder.h"
+#include "rpc/peer/forward_links.h"
 
 #include <atomic>
 #include <chrono>
@@ -18,9 +18,9 @@
 
 #include "decree/v1/peer.grpc.pb.h"
 #include "paxos/base/posix_clock.h"
-#include "rpc/channel_arguments.h"
+#include "rpc/common/channel_arguments.h"
 #include "rpc/peer/peer_service.h"
-#include "rpc/port/port.h"
+#include "rpc/transport/port.h"
 #include "tests/support/core_fixture.h"
 #include "tests/unit/rpc/peer/test_identity.h"
 
@@ -51,7 +51,7 @@ class ForwarderTest : public testing::Test {
         port_(std::make_unique<Port>(loop_, answers_,
                                      Port::Options{.address = "127.0.0.1:0", .message_bytes_max = kMessageBytesMax})),
         service_(loop_, serving_, answers_),
-        forwarder_(loop_, forwarding_, PeerLinkOptions()) {
+        links_(loop_, forwarding_, PeerLinkOptions()) {
     EXPECT_TRUE(port_->Bind().ok());
     EXPECT_TRUE(port_->Serve().ok());
     address_ = StrCat("127.0.0.1:", port_->number());
@@ -61,17 +61,17 @@ class ForwarderTest : public testing::Test {
     replica_2_ = MakeReplica(2, configuration, clock_.Now());
     service_.Open(
         port_->methods(), *replica_1_, [](const paxos::Envelope&) {},
-        [this](PeerService::ForwardedCall call) {
+        [this](ForwardedCall call) {
           if (!answer_at_once_.empty()) call.Answer(answer_at_once_);
           calls_.push_back(std::move(call));
         },
         [] {});
     port_->Open();
-    forwarder_.Follow(FindPeers(configuration, forwarding_.self.node, {}), *replica_2_);
+    links_.Follow(FindPeers(configuration, forwarding_.self.node, {}), *replica_2_);
     PollUntil([this] { return forwarder_.IsConnected(kServing); });
   }
   ~ForwarderTest() override {
-    forwarder_.Close();
+    links_.Close();
     Shutdown();
   }
 
@@ -96,7 +96,7 @@ class ForwarderTest : public testing::Test {
     });
     PollUntil([&] { return is_shut_down.load() && !forwarder_.IsConnected(kServing); });
     thread.join();
-    forwarder_.Close();
+    links_.Close();
     PollUntil([this] { return loop_.pending() == 0; });
   }
 
@@ -130,14 +130,15 @@ class ForwarderTest : public testing::Test {
   std::unique_ptr<Port> port_;
   bool has_shut_down_ = false;
   PeerService service_;
-  Forwarder forwarder_;
+  ForwardLinks links_;
+  Forwarder& forwarder_ = links_.forwarder();
   std::string address_;  // n1's
   std::unique_ptr<paxos::Replica> replica_1_;
   std::unique_ptr<paxos::Replica> replica_2_;
 
-  std::vector<PeerService::ForwardedCall> calls_;  // that came to n1
-  std::string answer_at_once_;                     // to each of them, unless it is empty
-  std::map<std::string, ForwardEnd> ends_;         // by command
+  std::vector<ForwardedCall> calls_;        // that came to n1
+  std::string answer_at_once_;              // to each of them, unless it is empty
+  std::map<std::string, ForwardEnd> ends_;  // by command
 };
 
 TEST_F(ForwarderTest, AWriteGoesOverAndItsResultComesBack) {
@@ -164,13 +165,13 @@ TEST_F(ForwarderTest, AnswersFindTheirWriteInWhateverOrderTheyCome) {
 TEST_F(ForwarderTest, AFailureComesBackWhole) {
   Forward("put a");
   AwaitCalls(1);
-  Failure failure = OutcomeUnknown(grpc::StatusCode::DEADLINE_EXCEEDED, "too late");
+  Failure failure = OutcomeUnknown(absl::StatusCode::kDeadlineExceeded, "too late");
   failure.detail.set_leader(3);
   calls_[0].Fail(failure);
   AwaitEnds(1);
   const ForwardEnd& end = ends_["put a"];
   EXPECT_EQ(end.kind, Kind::kFailure);
-  EXPECT_EQ(end.failure.code, grpc::StatusCode::DEADLINE_EXCEEDED);
+  EXPECT_EQ(end.failure.code, absl::StatusCode::kDeadlineExceeded);
   EXPECT_EQ(end.failure.text, "too late");
   EXPECT_EQ(end.failure.detail.leader(), 3u);
   EXPECT_EQ(end.failure.detail.outcome(), v1::ErrorDetail::OUTCOME_UNKNOWN);
@@ -346,7 +347,7 @@ TEST_F(ForwarderTest, AFrameOfMillionsOfWritesEndsItsStream) {
 TEST_F(ForwarderTest, AnswersOfManyMegabytesAllCome) {
   ForwardMany(12);
   AwaitCalls(12);
-  for (const PeerService::ForwardedCall& call : calls_) call.Answer(std::string(1 << 20, 'x'));
+  for (const ForwardedCall& call : calls_) call.Answer(std::string(1 << 20, 'x'));
   AwaitEnds(12);
   EXPECT_EQ(CountOf(Kind::kResult), 12u);
   Forward("one more");

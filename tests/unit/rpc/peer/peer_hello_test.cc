@@ -73,11 +73,23 @@ TEST_F(PeerHelloTest, AStrangersNameIsNotRepeatedWhateverItIs) {
   EXPECT_LT(answer.size(), 300u);
 }
 
+TEST_F(PeerHelloTest, ARefusalCarriesItsReason) {
+  using enum paxos::Rejection::Reason;
+  const PeerIdentity own = Identity(1);
+  for (const auto reason : {kOther, kOldDirectory, kRemoved, kOutdatedVersion}) {
+    const grpc::Status status = MakeRefusal(Identity(2), own.self.node, own.self.life, {reason, "go\n"});
+    const paxos::Rejection rejection = ReadRefusal(status, paxos::NodeId(2), own, paxos::Voters(3)).value();
+    EXPECT_EQ(rejection.reason, reason);
+    EXPECT_EQ(rejection.text, "go?");
+  }
+}
+
 TEST_F(PeerHelloTest, AcceptsARefusalOnlyWithProofFromAMember) {
   const PeerIdentity own = Identity(1);
   const auto is_proven = [&](const PeerIdentity& refuser, paxos::Life life, uint32_t called = 2) {
-    return IsProvenRefusal(MakeRefusal(refuser, own.self.node, life, "go"), paxos::NodeId(called), own,
-                           paxos::Voters(3));
+    return ReadRefusal(MakeRefusal(refuser, own.self.node, life, {.text = "go"}), paxos::NodeId(called), own,
+                       paxos::Voters(3))
+        .has_value();
   };
   EXPECT_TRUE(is_proven(Identity(2), own.self.life));
   EXPECT_FALSE(is_proven(Identity(2), paxos::Life(own.self.life.value() + 1))) << "it is for another process";
@@ -89,7 +101,7 @@ TEST_F(PeerHelloTest, AcceptsARefusalOnlyWithProofFromAMember) {
   EXPECT_FALSE(is_proven(reformatted, own.self.life));
   for (const char* const details : {"", "garbage"}) {
     const grpc::Status denied(grpc::StatusCode::PERMISSION_DENIED, "RBAC: access denied", details);
-    EXPECT_FALSE(IsProvenRefusal(denied, paxos::NodeId(2), own, paxos::Voters(3)));
+    EXPECT_FALSE(ReadRefusal(denied, paxos::NodeId(2), own, paxos::Voters(3)).has_value());
   }
 }
 

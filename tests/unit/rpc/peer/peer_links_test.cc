@@ -7,12 +7,12 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "rpc/channel_arguments.h"
+#include "rpc/common/channel_arguments.h"
 #include "rpc/peer/peer_service.h"
-#include "rpc/port/port.h"
+#include "rpc/transport/port.h"
 #include "tests/support/core_fixture.h"
 #include "tests/unit/rpc/peer/test_identity.h"
-#include "tests/unit/rpc/port/caller.h"
+#include "tests/unit/rpc/transport/caller.h"
 
 namespace decree::rpc {
 namespace {
@@ -32,7 +32,7 @@ class PeerLinksTest : public testing::Test {
     EXPECT_TRUE(port_.Bind().ok());
     EXPECT_TRUE(port_.Serve().ok());
     service_.Open(
-        port_.methods(), replica_1_, [](const paxos::Envelope&) {}, [](const PeerService::ForwardedCall&) {},
+        port_.methods(), replica_1_, [](const paxos::Envelope&) {}, [](const ForwardedCall&) {},
         [this] { ++greetings_; });
     port_.Open();
     address_ = StrCat("127.0.0.1:", port_.number());

@@ -11,12 +11,12 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "rpc/channel_arguments.h"
+#include "rpc/common/channel_arguments.h"
 #include "rpc/peer/codec.h"
-#include "rpc/port/port.h"
+#include "rpc/transport/port.h"
 #include "tests/support/core_fixture.h"
 #include "tests/unit/rpc/peer/test_identity.h"
-#include "tests/unit/rpc/port/caller.h"
+#include "tests/unit/rpc/transport/caller.h"
 
 namespace decree::rpc {
 namespace {
@@ -60,7 +60,7 @@ class PeerServiceTest : public testing::Test {
     EXPECT_TRUE(port_.Serve().ok());
     service_.Open(
         port_.methods(), replica_, [this](const paxos::Envelope& envelope) { received_.push_back(envelope); },
-        [this](PeerService::ForwardedCall call) { forwarded_.push_back(std::move(call)); }, [] {});
+        [this](ForwardedCall call) { forwarded_.push_back(std::move(call)); }, [] {});
     port_.Open();
     caller_.emplace(loop_, StrCat("127.0.0.1:", port_.number()), [this] { Turn(); });
   }
@@ -111,7 +111,7 @@ class PeerServiceTest : public testing::Test {
   paxos::Replica replica_{paxos::Options(), paxos::Self(1), paxos::RecoveredState{.configuration = paxos::Voters(3)},
                           Random(1), clock_.Now()};
   std::vector<paxos::Envelope> received_;
-  std::vector<PeerService::ForwardedCall> forwarded_;
+  std::vector<ForwardedCall> forwarded_;
   bool reads_on_ = true;
   std::optional<Caller> caller_;
 };

@@ -1,6 +1,0 @@
-#include "rpc/decreed.h"
-#include "rpc/version.h"
-
-int main(int argc, char** argv) {
-  return decree::rpc::RunDecreed(argc, argv, {.number = decree::paxos::kSpokenLevel, .version = decree::rpc::kVersion});
-}

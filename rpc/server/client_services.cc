@@ -1,0 +1,112 @@
+#include "rpc/server/client_services.h"
+
+#include <string>
+#include <utility>
+
+#include <glog/logging.h>
+
+#include "rpc/api/native/admin_api.h"
+
+namespace decree::rpc {
+namespace {
+
+constexpr Duration kTrackProblemsEvery = Seconds(1);
+
+}  // namespace
+
+ClientServices::ClientServices(const Parts& parts, const Options& options, StatusSources status)
+    : parts_(parts),
+      status_sources_(std::move(status)),
+      lookups_(parts.loop, kReadThreads),
+      scans_(parts.loop),
+      kv_(parts.loop, parts.node, parts.machine, parts.forwarder,
+          {.admission = parts.admission,
+           .forwarded = parts.forwarded,
+           .lookups = lookups_,
+           .scans = scans_,
+           .queue_delay = options.queue_delay},
+          options.must_jump),
+      member_changes_(parts.loop, parts.node, parts.identity, parts.forwarder),
+      promotion_(parts.loop, parts.node.replica(), parts.identity, member_changes_),
+      status_(ReportSources(options)),
+      admin_(parts.loop, parts.node, status_),
+      backups_(parts.loop, parts.node, parts.machine, parts.identity, parts.backup_reads),
+      kv_api_(parts.loop, parts.methods, kv_, parts.admission, parts.answers),
+      health_(parts.methods, parts.answers),
+      reflection_(parts.loop, parts.methods, parts.answers),
+      problem_timer_(parts.loop.timers(), [this] { TrackProblems(); }) {
+  OfferAdminApi(parts.methods, admin_, backups_, member_changes_);
+  problem_timer_.Set(parts.loop.Now());
+}
+
+NodeStatusReport::Sources ClientServices::ReportSources(const Options& options) {
+  const auto fill = [this](v1::NodeStatusResponse& status) {
+    status.set_reads_stale(kv_.stale_reads());
+    *status.mutable_writes() = kv_.write_counts();
+    status_sources_.fill(status);
+  };
+  return {.clock = parts_.clock,
+          .node = parts_.node,
+          .cluster = parts_.identity.cluster,
+          .machine = parts_.machine,
+          .is_lease_used = options.uses_lease,
+          .fill_others = fill,
+          .problems = [this] { return Problems(); }};
+}
+
+void ClientServices::OnForwarded(const ForwardedCall& call) {
+  call.is_member_change() ? member_changes_.OnForwarded(call) : kv_.OnForwarded(call);
+}
+
+void ClientServices::BeforeTurn() {
+  kv_.BeforeTurn();
+  kv_api_.Flush();
+}
+
+void ClientServices::AfterTurn() {
+  kv_.AfterTurn();
+  kv_api_.Flush();
+  admin_.AfterTurn();
+  LogNodeProblems();
+  if (parts_.node.replica().is_halted()) health_.SetNotServing();
+  health_.SetReady(kv_.IsReady());
+}
+
+void ClientServices::CloseStreams() {
+  kv_api_.ClosePipelines();
+  reflection_.Close();
+}
+
+void ClientServices::Close() {
+  kv_.Close();
+  CloseStreams();
+}
+
+bool ClientServices::HasRequests() const {
+  return parts_.admission.requests() + parts_.admission.waiting() + parts_.forwarded.requests() > 0 ||
+         kv_api_.has_unserved();
+}
+
+void ClientServices::LogNodeProblems() {
+  for (const std::string& problem : parts_.node.TakeProblems()) {
+    // A faulty peer may cause many problems, each with a different text.
+    if (!node_problems_.Note(problem, parts_.loop.Now())) continue;
+    LOG_EVERY_T(ERROR, 1) << problem;
+  }
+}
+
+void ClientServices::TrackProblems() {
+  status_.NoteProblems();
+  problem_timer_.Set(parts_.loop.Now() + kTrackProblemsEvery);
+}
+
+NodeProblems ClientServices::Problems() const {
+  NodeProblems problems;
+  AddProblems(v1::Problem::CODE_REPLICATION, node_problems_.Recent(parts_.loop.Now()), problems);
+  for (NodeProblem& problem : status_sources_.problems()) problems.push_back(std::move(problem));
+  AddProblems(v1::Problem::CODE_NOT_VOTING, promotion_.Problems(), problems);
+  AddProblems(v1::Problem::CODE_OVERLOAD, kv_.Problems(), problems);
+  return problems;
+}
+
+}  // namespace decree::rpc

@@ -1,0 +1,91 @@
+#pragma once
+// Everything that a node serves at its client port: the services, and the adapters that put them in the method table.
+//
+// Not thread-safe.
+
+#include <functional>
+
+#include "paxos/log/files/identity.h"
+#include "rpc/api/native/kv_api.h"
+#include "rpc/api/standard/health_service.h"
+#include "rpc/api/standard/reflection_service.h"
+#include "rpc/common/recent_problems.h"
+#include "rpc/loop/background_threads.h"
+#include "rpc/service/admin/admin_service.h"
+#include "rpc/service/admin/backup_service.h"
+#include "rpc/service/admin/member_changes.h"
+#include "rpc/service/admin/node_status_report.h"
+#include "rpc/service/admin/promotion.h"
+#include "rpc/service/kv/kv_service.h"
+
+namespace decree::rpc {
+
+class ClientServices {
+ public:
+  // All of these must outlive the services.
+  struct Parts {
+    EventLoop& loop;
+    const Clock& clock;
+    paxos::Node& node;
+    kv::StateMachine& machine;
+    const paxos::LogIdentity& identity;
+    Forwarder& forwarder;
+    Methods& methods;
+    Admission& admission;  // for clients' requests
+    Admission& forwarded;  // for writes that other nodes forward
+    Budget& answers;
+    Executor& backup_reads;
+  };
+  struct Options {
+    Duration queue_delay = Milliseconds(50);
+    bool uses_lease = true;
+    bool must_jump = false;  // see RestoreJump
+  };
+  // What the status reports about the rest of the node.
+  struct StatusSources {
+    std::function<void(v1::NodeStatusResponse&)> fill;
+    std::function<NodeProblems()> problems;
+  };
+
+  ClientServices(const Parts& parts, const Options& options, StatusSources status);
+
+  void OnForwarded(const ForwardedCall& call);
+  // Call them before and after each turn of the node.
+  void BeforeTurn();
+  void AfterTurn();
+
+  // The steps of a graceful shutdown, in order. The first makes health checks fail and ends the health watches. The
+  // second stops reading from streams. The third rejects new requests, and those that wait for a leader.
+  void ReportShutdown() { health_.Close(); }
+  void CloseStreams();
+  void Close();
+  // Whether requests have arrived that have no response yet.
+  bool HasRequests() const;
+
+  KvService& kv() { return kv_; }
+  MemberChanges& member_changes() { return member_changes_; }
+
+ private:
+  NodeStatusReport::Sources ReportSources(const Options& options);
+  NodeProblems Problems() const;
+  void LogNodeProblems();
+  void TrackProblems();
+
+  const Parts parts_;
+  const StatusSources status_sources_;
+  BackgroundThreads lookups_;
+  BackgroundThreads scans_;
+  KvService kv_;
+  MemberChanges member_changes_;
+  Promotion promotion_;
+  NodeStatusReport status_;
+  AdminService admin_;
+  BackupService backups_;
+  KvApi kv_api_;
+  HealthService health_;
+  ReflectionService reflection_;
+  RecentProblems node_problems_;
+  Timer problem_timer_;
+};
+
+}  // namespace decree::rpc

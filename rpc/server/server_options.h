@@ -1,0 +1,117 @@
+#pragma once
+// All options of `decreed`: as flags, as DECREED_… in the environment, or in the file that --config names.
+//
+// Members, quorums and lease are no options, because all nodes must agree on them: they are replicated state, and
+// `decreed init` sets them once.
+
+#include <cstdint>
+#include <iosfwd>
+#include <string>
+#include <vector>
+
+#include "kv/keys/newest_records.h"
+#include "kv/store/store.h"
+#include "paxos/base/status.h"
+#include "paxos/core/protocol/membership.h"
+#include "paxos/core/protocol/options.h"
+#include "paxos/core/protocol/types.h"
+#include "paxos/log/segment_log.h"
+#include "rpc/common/tls_settings.h"
+#include "rpc/limits/admission.h"
+#include "rpc/service/kv/history_limits.h"
+
+namespace decree::rpc {
+
+// The file that a node logs to (log_file.h).
+struct LogFileOptions {
+  std::string directory;  // empty: it logs to standard error
+  size_t bytes_max = 64 << 20;
+  int files_max = 10;  // with the one that is being written
+};
+
+struct ServerOptions {
+  std::string data;
+  // The cluster and node that the data directory must belong to. Empty and 0 accept any.
+  std::string cluster;
+  uint32_t node = 0;
+  // If empty, the addresses in the replicated configuration are used.
+  std::string listen_client;
+  std::string listen_peer;
+  TlsSettings client_tls;
+  TlsSettings peer_tls;
+  TlsOptions command_tls;  // with which `join` and `rebuild` connect to the cluster
+
+  paxos::Options core = CoreDefaults();
+  paxos::LogOptions log;
+  kv::StoreOptions store;
+  kv::MemoryOptions memory;
+
+  uint64_t store_bytes_max = 0;  // 0: what the disk has less the reserve
+  HistoryLimits history;
+  Duration scrub_every = std::chrono::hours(7 * 24);
+
+  size_t requests_max = 10'000;
+  Duration queue_delay = Milliseconds(50);
+  size_t connections_max = 4096;
+  size_t client_connections_max = 2048;
+  size_t streams_max = 2560;
+  // The memory that the node may use beside its caches, in bytes. It grows with `pending_bytes_max` and `streams_max`.
+  size_t memory_bytes_max = 512 << 20;
+
+  std::string log_level = "info";
+  int log_verbosity = 0;
+  LogFileOptions log_file;
+
+  // Refuses combinations of values that are valid only by themselves.
+  Status Validate() const;
+
+  Admission::Limits AdmissionLimits() const;
+  // The memory that the whole process may use, in bytes.
+  size_t MemoryMax() const;
+  // The memory of the long-lived streams beyond the default number, in bytes.
+  size_t ExtraStreamBytes() const;
+
+ private:
+  // The core's defaults, except for those that follow from the limits on keys and values.
+  static paxos::Options CoreDefaults();
+};
+
+struct InitOptions {
+  std::vector<std::string> members;  // ID=PEERHOST:PORT,CLIENTHOST:PORT
+  uint32_t q1 = 0;                   // 0: a majority
+  uint32_t q2 = 0;
+  Duration lease = Milliseconds(500);
+  uint32_t drift_ppm = 10'000;
+
+  StatusOr<paxos::Configuration> FoundingConfiguration() const;
+  // Refuses members that contradict each other or the node's own options.
+  Status Check(const ServerOptions& server) const;
+};
+
+// How a new node joins a cluster that runs.
+struct JoinOptions {
+  std::vector<std::string> endpoints;  // of nodes of the cluster, for clients
+  std::string peer_address;
+  std::string client_address;
+  uint32_t replaces = 0;  // the node whose vote it gets; 0: one more
+  // Tries for as long as it takes.
+  bool waits = false;
+};
+
+struct CommandLine {
+  enum class Action { kRun, kInit, kJoin, kRebuild, kBackup, kRestore, kPrintConfig, kExit };
+  Action action = Action::kExit;
+  int exit_code = 0;
+  ServerOptions server;
+  InitOptions init;
+  JoinOptions join;
+  std::vector<std::string> endpoints;  // for kRebuild
+  std::string file;                    // for kBackup and kRestore
+  std::string config;                  // for kPrintConfig
+};
+
+// Reads `arguments` (without the program's name), environment and file. Writes help and version to `out`, and errors to
+// `err`; the action is then kExit.
+CommandLine ParseCommandLine(const std::vector<std::string>& arguments, std::ostream& out, std::ostream& err);
+
+}  // namespace decree::rpc

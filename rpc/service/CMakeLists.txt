@@ -1,0 +1,39 @@
+# The key-value service and forwarding. The simulator links this too.
+add_library(decree_rpc_service STATIC
+  forwarded_call.cc
+  forwarder.cc
+  kv/answers.cc
+  kv/auto_compaction.cc
+  kv/commands.cc
+  kv/freshness.cc
+  kv/kv_service.cc
+  kv/leadership.cc
+  kv/reader.cc
+  kv/restore_jump.cc
+  kv/scans.cc
+  kv/transactions.cc
+  kv/waiting_room.cc
+  kv/write_line.cc
+  kv/writer.cc
+  leader_hint.cc
+)
+add_library(decree::rpc_service ALIAS decree_rpc_service)
+# This file takes as long as the others together, so keeping it apart halves the rebuild after an edit.
+set_source_files_properties(kv/kv_service.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+target_link_libraries(decree_rpc_service
+  PUBLIC decree::paxos_node decree::rpc_base decree::rpc_limits decree_kv absl::flat_hash_map
+  PRIVATE absl::time)
+
+# What operators ask of a node.
+add_library(decree_rpc_admin STATIC
+  admin/admin_service.cc
+  admin/backup_service.cc
+  admin/member_changes.cc
+  admin/member_codec.cc
+  admin/node_status_report.cc
+  admin/problem_ages.cc
+  admin/promotion.cc
+)
+add_library(decree::rpc_admin ALIAS decree_rpc_admin)
+target_link_libraries(decree_rpc_admin PUBLIC decree::rpc_service PRIVATE decree::host_port)
+target_compile_options(decree_rpc_admin PRIVATE ${decree_cold_code})

@@ -1,0 +1,89 @@
+#pragma once
+// One request of a client, whether it came by a unary call or a pipeline, and the way back for its answer.
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "paxos/base/time.h"
+#include "rpc/common/failure.h"
+#include "rpc/limits/admission.h"
+#include "rpc/limits/budget.h"
+#include "rpc/limits/caller_address.h"
+
+namespace decree::rpc {
+
+// Who a caller claims to be, and the request metadata that Decree uses.
+struct CallerIdentity {
+  std::string user;              // the common name of its verified certificate; empty without one
+  std::string token;             // the metadata `token`, unchecked
+  bool requires_leader = false;  // the metadata `hasleader` is "true"
+};
+
+// Whoever waits for the answer to a request, of any method.
+class Requester {
+ public:
+  virtual ~Requester() = default;
+
+  // Whether nobody waits for the answer any more.
+  virtual bool IsGone() const = 0;
+  // The address from which the request came, as gRPC names it.
+  virtual const std::string& caller() const = 0;
+  virtual Origin origin() const = 0;
+  virtual CallerIdentity Identity() const = 0;
+  // For a request in a pipeline, how long it had waited when it was admitted.
+  virtual std::optional<Duration> WaitInStream() const { return std::nullopt; }
+};
+
+// Handlers share it for as long as they need it.
+template <typename Request, typename Response>
+class Call : public Requester {
+ public:
+  Request& request() { return request_; }
+  Response& response() { return response_; }
+
+  // How long the caller will wait for the answer; its method's default if it did not say.
+  virtual Duration TimeLeft() const = 0;
+  // Gives the call its place among the admitted requests, held until it is answered or gone.
+  void Enter(Admission::Place place) { place_ = std::move(place); }
+  bool has_place() const { return static_cast<bool>(place_); }
+  // Makes its place larger, for a request that turns out to take more memory than its size has told.
+  void Weigh(size_t extra_bytes) { place_.Grow(extra_bytes); }
+  // Sets the time by which the call must be answered.
+  void SetAnswerBy(Time answer_by) { answer_by_ = answer_by; }
+  Time answer_by() const { return answer_by_; }
+
+  // The holder of the room for the answer.
+  Budget::Holder& taker() { return *taker_; }
+  // Hands over the room that the answer will need.
+  void Hold(Budget::Piece room) { room_ = std::move(room); }
+
+  // End the call. Exactly one of these is called, once.
+  virtual void Finish() = 0;
+  virtual void Fail(const Failure& failure) = 0;
+
+ protected:
+  // Called when the answer is on its way: a caller that does not take it must not keep others out.
+  void LeavePlace() { place_ = {}; }
+  // The room for the answer, now that its size is known.
+  Budget::Piece TakeRoom(size_t bytes) {
+    if (!room_) return taker_->Charge(bytes);
+    room_.Resize(bytes);
+    return std::move(room_);
+  }
+
+  Request request_;
+  Response response_;
+  std::shared_ptr<Budget::Holder> taker_;
+
+ private:
+  Admission::Place place_;
+  Time answer_by_ = kTimeNever;
+  Budget::Piece room_;
+};
+
+template <typename Request, typename Response>
+using CallPtr = std::shared_ptr<Call<Request, Response>>;
+
+}  // namespace decree::rpc

@@ -1,0 +1,156 @@
+#include "rpc/service/kv/leadership.h"
+
+#include <utility>
+
+#include "absl/time/time.h"
+#include "rpc/common/read_token.h"
+#include "rpc/service/leader_hint.h"
+
+namespace decree::rpc {
+namespace {
+
+using absl::StatusCode;
+using paxos::NodeId;
+
+}  // namespace
+
+NodeId Leadership::LiveLeader() const {
+  return replica().IsLeaderSilent(loop_.Now()) ? paxos::kNoNode : replica().leader();
+}
+
+bool Leadership::MayHelpSoon() const { return !replica().is_halted() && !replica().IsCutOff(loop_.Now()); }
+
+bool Leadership::LacksUsableStore() const {
+  return (replica().takes_part() && !MayServe()) || (!IsOwn() && replica().IsHeldBackByDisk());
+}
+
+uint64_t Leadership::ClusterId() const {
+  if (cluster_id_ == 0) cluster_id_ = replica().meeting().ClusterId();
+  return cluster_id_;
+}
+
+uint32_t Leadership::ClusterTag() const { return ReadToken::TagOf(ClusterId()); }
+
+Failure Leadership::WithLeader(Failure failure) const {
+  if (failure.detail.leader() == 0) AddLeader(replica(), failure);
+  return failure;
+}
+
+Failure Leadership::NotLeading(const char* verdict) const {
+  return NotExecuted(StatusCode::kUnavailable, StrCat(Name(), " does not lead"), verdict);
+}
+
+std::string Leadership::WhyNoLeader() const {
+  if (!MayServe()) return StrCat("no leader: ", replica().Obstacles().front());
+  if (replica().IsCutOff(loop_.Now())) {
+    return HearsNoQuorum(replica());
+  }
+  const NodeId leader = replica().leader();
+  if (leader != paxos::kNoNode && IsJumpPending()) {
+    return "the restored cluster has not advanced its revision yet; if this lasts, see `decree health` for a full disk";
+  }
+  if (leader == self()) return StrCat("no leader: ", Name(), " is handing leadership over; ask another node");
+  if (leader == paxos::kNoNode) {
+    return StrCat("no leader: ", Name(), " hears a quorum of the cluster, but no leader; ask another node");
+  }
+  return StrCat(Name(), " cannot reach the leader n", leader.value());
+}
+
+Failure Leadership::NoLeader(const char* verdict) const {
+  Failure failure = AskAnother(WhyNoLeader(), verdict);
+  failure.detail.set_no_leader(true);
+  return failure;
+}
+
+Failure Leadership::NotConfirmed() const {
+  const NodeId leader = replica().leader();
+  if (leader == paxos::kNoNode || IsJumpPending()) {
+    return NoLeader(StrCat(kNotServed, MayServe() ? kStaleWouldBe : "").c_str());
+  }
+  if (leader == self())
+    return AskAnother(StrCat("no quorum has confirmed in time that ", Name(), " leads"), kNotServed);
+  return AskAnother(StrCat(Name(), " has not learnt in time all that the leader n", leader.value(),
+                           " knows, because it is behind or cannot reach it"),
+                    kNotServed);
+}
+
+Failure Leadership::TooStale(std::optional<Duration> staleness, Duration bound) const {
+  const auto text = [](Duration duration) {
+    return absl::FormatDuration(absl::Microseconds(ToMicrosecondsUp(duration)));
+  };
+  const std::string proven = staleness.has_value() ? StrCat("only that its state is at most ", text(*staleness), " old")
+                                                   : "nothing about the age of its state";
+  Failure failure = NotExecuted(StatusCode::kUnavailable, StrCat(Name(), " can prove ", proven, ", and the bound is ",
+                                                                 text(bound), "; allow more, or ask the leader"));
+  failure.detail.set_reason(v1::ErrorDetail::REASON_TOO_STALE);
+  if (staleness.has_value()) failure.detail.set_staleness_us(ToMicrosecondsUp(*staleness));
+  return failure;
+}
+
+Failure Leadership::Behind(uint64_t newest, uint64_t needed) const {
+  Failure failure = AskAnother(StrCat(Name(), " has revision ", newest, " and has not caught up with the token's, ",
+                                      needed, LiveLeader() == paxos::kNoNode ? "; " + WhyNoLeader() : ""),
+                               kNotServed);
+  failure.detail.set_newest_revision(newest);
+  return failure;
+}
+
+Failure Leadership::LeaderTooOld() const {
+  Failure failure = NotExecuted(StatusCode::kFailedPrecondition,
+                                "quorum reads need a leader of version 0.5.0: upgrade all nodes", kNotServed);
+  failure.detail.set_reason(v1::ErrorDetail::REASON_NOT_UPGRADED);
+  return failure;
+}
+
+Failure Leadership::NoMember() const {
+  return AskAnother(StrCat(Name(), " serves nothing: ", replica().Obstacles().front()));
+}
+
+Failure Leadership::NoUsableStore(const char* verdict) const {
+  if (!MayServe()) return AskAnother(NoMember().text, verdict);
+  return AskAnother(StrCat(Name(), " is behind and cannot catch up, because its disk is full; ask another node"),
+                    verdict);
+}
+
+Failure Leadership::NotUpgraded(uint32_t needed) const {
+  Failure failure = NotExecuted(
+      StatusCode::kFailedPrecondition,
+      StrCat("this needs feature level ", needed, ", and as far as ", Name(), " knows the cluster has level ", Level(),
+             ": upgrade all nodes, then run `decree upgrade finish`"),
+      kNotCarriedOut);
+  failure.detail.set_reason(v1::ErrorDetail::REASON_NOT_UPGRADED);
+  return failure;
+}
+
+Failure Leadership::Alarm() const {
+  const std::vector<std::string> alarms = replica().alarms().Texts();
+  return NotExecuted(StatusCode::kFailedPrecondition,
+                     StrCat("an alarm stops all writes", alarms.empty() ? "" : ": " + alarms.front()), kNotCarriedOut);
+}
+
+Failure Leadership::DiskFull(paxos::Room needed) const {
+  const std::optional<paxos::FullDisk> full = replica().FindFullDisk(needed);
+  // It may have come to have room since.
+  if (!full.has_value()) return Overloaded("a disk was full a moment ago", kNotCarriedOut);
+  const bool takes_deletes =
+      needed == paxos::Room::kForAll && !replica().FindFullDisk(paxos::Room::kToFree).has_value();
+  Failure failure = NotExecuted(
+      StatusCode::kResourceExhausted,
+      StrCat("the disk or the --store-quota of n", full->node.value(), " lacks ", full->disk.missing_bytes >> 20,
+             " MiB of room at ", full->disk.directory, " (`decree health` has the remedy)",
+             takes_deletes ? "; deletes and reads go on" : "; reads go on"),
+      kNotCarriedOut);
+  failure.detail.set_reason(v1::ErrorDetail::REASON_DISK_FULL);
+  return failure;
+}
+
+Failure Leadership::DiskHangs() const {
+  return AskAnother(StrCat("the disk of ", Name(), " does not answer; ask another node"), kNotServed);
+}
+
+Failure Leadership::Closing() const {
+  return AskAnother(
+      StrCat(Name(), " is shutting down; what it has not answered was not carried out. Ask another node"));
+}
+
+}  // namespace decree::rpc

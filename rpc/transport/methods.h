@@ -1,0 +1,47 @@
+#pragma once
+// The method table of a port: each method's properties, and the code that receives its calls.
+
+#include <set>
+#include <string>
+#include <unordered_map>
+#include <utility>
+
+#include <glog/logging.h>
+
+#include "rpc/transport/method.h"
+#include "rpc/transport/server_call.h"
+
+namespace decree::rpc {
+
+class Methods {
+ public:
+  struct Entry {
+    Method method;
+    ServerCall::Receive receive;
+  };
+
+  // Whatever `receive` refers to must outlive all calls.
+  template <typename Request, typename Response>
+  void Add(Method method, ServerCall::Receive receive) {
+    method.request_type = Request::descriptor();
+    method.response_type = Response::descriptor();
+    const std::string path = method.path;
+    CHECK(entries_.try_emplace(path, Entry{std::move(method), std::move(receive)}).second) << path << " is added twice";
+  }
+  // Null if the port has no such method.
+  const Entry* Find(const std::string& path) const {
+    const auto found = entries_.find(path);
+    return found == entries_.end() ? nullptr : &found->second;
+  }
+  // The full names of the services that the methods belong to.
+  std::set<std::string> Services() const {
+    std::set<std::string> services;
+    for (const auto& [path, entry] : entries_) services.emplace(entry.method.service());
+    return services;
+  }
+
+ private:
+  std::unordered_map<std::string, Entry> entries_;
+};
+
+}  // namespace decree::rpc

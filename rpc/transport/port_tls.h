@@ -1,0 +1,77 @@
+#pragma once
+// The certificate, key and CAs of one port, kept up to date with the operator's files.
+//
+// gRPC's file watcher does not check that a certificate and a key belong together, and fails every handshake if they
+// do not. This class therefore validates the files, and lets gRPC watch a copy of the last good set. The copy is in
+// anonymous memory files, so the key is never written to a disk and a reload works when the disk is full.
+//
+// Not thread-safe.
+
+#include <ctime>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "paxos/base/status.h"
+#include "rpc/common/tls_settings.h"
+
+namespace grpc {
+class ChannelCredentials;
+class ServerCredentials;
+}  // namespace grpc
+
+namespace decree::rpc {
+
+class PortTls {
+ public:
+  enum class Kind { kClient, kPeer };
+
+  // Loads the files, if the settings name any. An error names the option and the file.
+  static StatusOr<std::unique_ptr<PortTls>> Open(Kind kind, const TlsSettings& settings);
+  // No server or channel may use the credentials any more.
+  ~PortTls();
+  PortTls(const PortTls&) = delete;
+  PortTls& operator=(const PortTls&) = delete;
+
+  // Null if the port has no TLS.
+  const std::shared_ptr<grpc::ServerCredentials>& server_credentials() const { return server_credentials_; }
+  // For dialling peers; null for clear text.
+  const std::shared_ptr<grpc::ChannelCredentials>& channel_credentials() const { return channel_credentials_; }
+
+  // Takes over changed files if they are good, and logs new problems. Open connections are not affected. `address` is
+  // the one that a peer certificate must name.
+  void Reload(const std::string& address);
+  // Rejected files, a wrong host, and expiry within 30 days, as of the last `Reload`.
+  const std::vector<std::string>& problems() const { return problems_; }
+
+ private:
+  struct Contents {
+    std::string cert;
+    std::string key;
+    std::string authorities;
+
+    bool operator==(const Contents&) const = default;
+  };
+
+  PortTls(Kind kind, TlsSettings settings);
+
+  // "--client-cert", for example.
+  std::string Option(const char* suffix) const;
+  StatusOr<Contents> ReadFiles() const;
+  // Reads and validates the files, and hands them to gRPC if they have changed.
+  Status Load(const std::string& address);
+  void MakeCredentials();
+
+  const Kind kind_;
+  const TlsSettings settings_;
+  Contents current_;
+  std::time_t cert_expiry_ = 0;
+  std::time_t authority_expiry_ = 0;
+  int identity_file_ = -1;  // the certificate and the key, so that they change together
+  int authority_file_ = -1;
+  std::shared_ptr<grpc::ServerCredentials> server_credentials_;
+  std::shared_ptr<grpc::ChannelCredentials> channel_credentials_;
+  std::vector<std::string> problems_;
+};
+
+}  // namespace decree::rpc
