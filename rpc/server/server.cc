@@ -93,11 +93,11 @@ Server::Server(const ServerOptions& options, const FileShares& files, Ports::Tls
       own_(MakePeerIdentity(storage_->log->identity(), paxos::Life(RandomNumber()), self.peer_address,
                             options.core.speaks.number)),
       loop_(clock_),
-      admission_(loop_, options.AdmissionLimits()),
-      forwarded_(loop_, ForwardedLimits(others, options.core.command_bytes_max)),
       ports_(loop_, options_, tls_, files, self),
       peers_(loop_, own_, ports_.peer_answers(), LinkOptions(options, *tls_.peer),
              !options.peer_tls.accepts_clear_text()),
+      admission_(loop_, options.AdmissionLimits()),
+      forwarded_(loop_, ForwardedLimits(others, options.core.command_bytes_max)),
       snapshots_(loop_),
       log_writer_(loop_),
       apply_reads_(loop_, kReadThreads),
@@ -251,8 +251,8 @@ void Server::Drain() {
 
 void Server::Close() {
   is_closed_ = true;
-  ports_.StopListening();
   peers_.Close();
+  ports_.StopListening();
   std::atomic<bool> is_shut_down{false};
   std::thread shutdown([&] {
     const gpr_timespec until = DeadlineIn(kShutdownMax);

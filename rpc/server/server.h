@@ -59,10 +59,11 @@ class Server {
   const PeerIdentity own_;
 
   EventLoop loop_;
-  Admission admission_;
-  Admission forwarded_;
   Ports ports_;
   PeerNetwork peers_;
+  // After the ports: a queued request holds its connection and its share of the port's budget.
+  Admission admission_;
+  Admission forwarded_;
   std::unique_ptr<paxos::Node> node_;
   BackgroundThreads snapshots_;
   BackgroundThreads log_writer_;
