@@ -7,6 +7,7 @@
 
 #include "paxos/base/end_process.h"
 #include "paxos/base/posix_clock.h"
+#include "rpc/server/directory/data_directory.h"
 
 namespace decree::rpc {
 namespace {

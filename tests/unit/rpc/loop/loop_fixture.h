@@ -34,7 +34,7 @@ class ShiftedClock final : public Clock {
   void Pass(Duration time) { shift_ = shift_.load() + time; }
 
  private:
-  const PosixClock clock_;
+  const PosixClock clock_{};
   std::atomic<Duration> shift_{Duration(0)};
 };
 
