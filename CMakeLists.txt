@@ -58,7 +58,11 @@ if(DECREE_SANITIZE)
 endif()
 
 find_package(Threads REQUIRED)
-find_package(Protobuf REQUIRED)
+# From version 22 on, only Protobuf's own package file names its dependencies. Debian's 3.21 has none.
+find_package(Protobuf CONFIG QUIET)
+if(NOT Protobuf_FOUND)
+  find_package(Protobuf MODULE REQUIRED)
+endif()
 find_package(gRPC CONFIG REQUIRED)
 find_package(absl CONFIG REQUIRED)
 
@@ -77,6 +81,12 @@ set(decree_relocatable -fPIC -fno-semantic-interposition)
 # copy of each inline function, and may take the one that hot code calls from here.
 if(NOT DECREE_SANITIZE)
   set(decree_cold_code $<$<CONFIG:RelWithDebInfo>:-O1>)
+  # On x86, GCC 13 and later set these at -O2, and reject the precompiled header for code that lacks them.
+  include(CheckCXXCompilerFlag)
+  check_cxx_compiler_flag(-munroll-only-small-loops DECREE_HAS_UNROLL_OPTION)
+  if(DECREE_HAS_UNROLL_OPTION)
+    list(APPEND decree_cold_code -munroll-only-small-loops -mvzeroupper)
+  endif()
 endif()
 
 add_subdirectory(proto)

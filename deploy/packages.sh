@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Installs the Debian 12 packages that the build needs. Needs root or sudo only if a package is missing.
+# Installs the Debian packages that the build needs. Needs root or sudo only if a package is missing.
+# On a system without apt it installs nothing, and fails with a list if the build lacks a tool or library.
 #   --tests   also those for the tests
 #   --fuzz    also those for the tests and the fuzzers
 #   --lint    also those for the linters
@@ -17,13 +18,17 @@ packages=(
 for_tests=(systemd clang-format groff-base python3-grpcio python3-protobuf procps xz-utils)  # systemd for systemd-analyze
 case ${1:-} in
   --tests) packages+=("${for_tests[@]}") ;;
-  --fuzz) packages+=("${for_tests[@]}" clang libclang-rt-14-dev) ;;
+  --fuzz) packages+=("${for_tests[@]}" clang libclang-rt-dev) ;;
   --lint) packages+=(clang clang-tidy shellcheck mypy python3-venv) ;;
   --bench) packages+=(python3 strace) ;;
   "") ;;
   -h | --help) sed -n '1d; /^#/!q; s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; exit ;;
   *) echo "packages.sh: unknown option $1; see packages.sh --help" >&2; exit 2 ;;
 esac
+
+if ! command -v apt-get >/dev/null || ! command -v dpkg-query >/dev/null; then
+  exec "$(dirname "${BASH_SOURCE[0]}")/check_dependencies.sh" "$@"
+fi
 
 missing=()
 for package in "${packages[@]}"; do

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Builds Decree on Debian 12, starts three local nodes, imports some data and demonstrates a failover.
-# Needs root or sudo if packages are missing. A second run reuses the existing cluster.
+# Builds Decree, starts three local nodes, imports some data and demonstrates a failover.
+# Installs missing packages with apt, as root or with sudo; without apt it lists them.
+# A second run reuses the existing cluster.
 #
 #   quickstart.sh [--data DIR] [--base-port P]     both options as in cluster.sh --help
 set -euo pipefail
@@ -25,11 +26,16 @@ eval "${up##*$'\n'}"
 IFS=, read -ra endpoints <<<"$DECREE_ENDPOINTS"
 decree status
 
-step "3. Import the packages of this machine: name and version"
 packages=$(mktemp)
 answers=$(mktemp)
 trap 'rm -f "$packages" "$answers"' EXIT
-dpkg-query -W -f='${Package}\t${Version}\n' | sort -u -t $'\t' -k1,1 >"$packages"
+if command -v dpkg-query >/dev/null; then
+  step "3. Import the packages of this machine: name and version"
+  dpkg-query -W -f='${Package}\t${Version}\n' | sort -u -t $'\t' -k1,1 >"$packages"
+else
+  step "3. Import the source files of Decree: name and size"
+  (cd "$top" && find kv paxos rpc -type f -name '*.cc' -printf '%p\t%s\n') | sort >"$packages"
+fi
 decree import "$packages"
 
 # Reads every key back from one node and compares.

@@ -21,7 +21,7 @@ constexpr int kSortScansMax = 5;
 
 void Pack(std::string_view key, std::string_view value, const KeyCounters& counters, v1::PackedKeys& packed) {
   if (counters.lease != 0 || !packed.leases().empty()) {
-    packed.mutable_leases()->Resize(packed.key_sizes_size(), 0);
+    while (packed.leases_size() < packed.key_sizes_size()) packed.add_leases(0);
     packed.add_leases(counters.lease);
   }
   packed.mutable_data()->append(key).append(value);

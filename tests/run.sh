@@ -15,6 +15,7 @@
 #   planted-bugs   checks that the simulator finds each deliberate bug
 #   sanitizers     the address, undefined behaviour and thread sanitizers
 #   fuzz           each fuzz target for a minute
+#   libraries      the quick tier with the newest compiler, gRPC, Protobuf and glog, from conda-forge
 #   lint           clang-tidy, shellcheck, ruff and mypy
 #
 # --werror, as the first option, makes compiler warnings errors in this build directory from now on.
@@ -23,7 +24,7 @@ set -euo pipefail
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 build=${BUILD_DIR:-$top/build}
 
-readonly all_parts=(quick simulation processes hostile soak planted-bugs sanitizers fuzz lint)
+readonly all_parts=(quick simulation processes hostile soak planted-bugs sanitizers fuzz libraries lint)
 readonly skipped=77  # the exit code of a part that cannot run here
 
 usage_error() { echo "run.sh: $*; see run.sh --help" >&2; exit 2; }
@@ -52,6 +53,7 @@ run_part() {  # NAME [CTEST_OPTION...]
     processes) run_ctest long-cluster "${@:2}" ;;
     hostile | soak) run_ctest "$@" ;;
     planted-bugs) "$top/tests/sim/planted_bugs.sh" "${@:2}" ;;
+    libraries) "$top/tests/current_libraries.sh" "${@:2}" ;;
     sanitizers | fuzz | lint) "$top/tests/$1.sh" "${@:2}" ;;
     *) usage_error "there is no part \"$1\"; the parts are ${all_parts[*]}" ;;
   esac

@@ -79,7 +79,10 @@ void BM_Recover(benchmark::State& state) {
     for (uint64_t slot = 1; slot <= kEntries; ++slot) batches.push_back(MakeBatch(slot, entry));
     CHECK(log->Append(batches));
   }
-  for (auto step : state) benchmark::DoNotOptimize(directory.Open()->recovered().last_slot);
+  for (auto step : state) {
+    auto last_slot = directory.Open()->recovered().last_slot;
+    benchmark::DoNotOptimize(last_slot);
+  }
   state.SetBytesProcessed(state.iterations() * kEntries * state.range(0));
 }
 BENCHMARK(BM_Recover)->Arg(300)->Arg(16 << 10)->UseRealTime()->Unit(benchmark::kMillisecond);

@@ -19,7 +19,8 @@ Status WithDetail(Status error, const v1::ErrorDetail& detail) {
 
 v1::ErrorDetail ErrorDetailOf(const Status& error) {
   v1::ErrorDetail detail;
-  if (const auto payload = error.GetPayload(kDetailUrl)) detail.ParseFromString(std::string(*payload));
+  const auto payload = error.GetPayload(kDetailUrl);
+  if (payload.has_value() && !detail.ParseFromString(std::string(*payload))) detail.Clear();
   return detail;
 }
 

@@ -1,6 +1,8 @@
 #pragma once
 // Converts a node's status for the deprecated method Admin.Status, which clients of version 0.1.0 call.
 
+#include <tuple>
+
 #include "decree/v1/admin.pb.h"
 
 namespace decree::rpc {
@@ -8,7 +10,7 @@ namespace decree::rpc {
 inline v1::StatusResponse ToLegacyStatus(const v1::NodeStatusResponse& status) {
   v1::StatusResponse legacy;
   // All fields but the problems have kept their numbers and types.
-  legacy.ParsePartialFromString(status.SerializeAsString());
+  std::ignore = legacy.ParsePartialFromString(status.SerializeAsString());
   legacy.DiscardUnknownFields();
   for (const v1::Problem& problem : status.problems()) legacy.add_problems(problem.text());
   return legacy;

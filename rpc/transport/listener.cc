@@ -212,7 +212,10 @@ bool Listener::HandOver() {
   alarm_.Set(loop_.queue(), gpr_inf_past(GPR_CLOCK_MONOTONIC), loop_.ExpectedTag(*this));
   // When closing, the loop does not take connections before this thread has ended.
   taken_.wait(lock, [this] { return bell_ != Bell::kRung || is_closing_; });
-  taken_.wait_for(lock, kPause, [this] { return is_closing_; });
+  // Not a timed wait: a libstdc++ that was built for an old glibc measures those by the wall clock.
+  lock.unlock();
+  std::this_thread::sleep_for(kPause);
+  lock.lock();
   return bell_ == Bell::kExpected;
 }
 

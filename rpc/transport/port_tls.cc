@@ -116,6 +116,9 @@ Status PortTls::Load(const std::string& address) {
   return OkStatus();
 }
 
+// Newer versions of gRPC deprecate these calls, and 1.51 has no others.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
 void PortTls::MakeCredentials() {
   const std::string identity = PathOfDescriptor(identity_file_);
   const auto provider = std::make_shared<grpc::experimental::FileWatcherCertificateProvider>(
@@ -134,6 +137,7 @@ void PortTls::MakeCredentials() {
   channel.watch_root_certs();
   channel_credentials_ = grpc::experimental::TlsCredentials(channel);
 }
+#pragma GCC diagnostic pop
 
 void PortTls::Reload(const std::string& address) {
   if (!settings_.has_tls()) return;

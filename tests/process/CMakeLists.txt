@@ -95,8 +95,8 @@ function(add_script NAME LABEL)
   # The cost makes ctest start them first, because they take the longest.
   set_tests_properties(cluster/${NAME} PROPERTIES LABELS ${LABEL} TIMEOUT 600 COST 100 SKIP_RETURN_CODE 77 ${ARGN})
 endfunction()
-foreach(name backup bench build_jobs command_line completion data_directory deploy examples full_disk members moved_names
-             tls wall_clock)
+foreach(name backup bench build_jobs command_line completion data_directory dependencies deploy examples full_disk members
+             moved_names tls wall_clock)
   add_script(${name} cluster)
 endforeach()
 add_script(bench_faults long-cluster RUN_SERIAL TRUE)

@@ -149,7 +149,9 @@ class KvModel::Transaction {
 
   void Range(const v1::RangeOperation& range, Step& step) {
     v1::RangeRequest request;
-    CHECK(google::protobuf::TextFormat::ParseFromString(range.ShortDebugString(), &request));
+    std::string text;
+    CHECK(google::protobuf::TextFormat::PrintToString(range, &text));
+    CHECK(google::protobuf::TextFormat::ParseFromString(text, &request));
     request.set_revision(now_);
     request.set_keys_only(false);
     std::vector<KeyValue> kvs = model_.Select(request);

@@ -36,8 +36,9 @@ bool RequestBatch::TakeNext(v1::PipelinedRequest& request) {
 bool RequestBatch::Parse(int bytes, v1::PipelinedRequest& request) {
   const void* piece = nullptr;
   int size = 0;
-  input_.GetDirectBufferPointer(&piece, &size);
-  if (size < bytes) return input_.ReadString(&joined_, bytes) && ParsePipelined(joined_, request);
+  if (!input_.GetDirectBufferPointer(&piece, &size) || size < bytes) {
+    return input_.ReadString(&joined_, bytes) && ParsePipelined(joined_, request);
+  }
   return ParsePipelined({static_cast<const char*>(piece), static_cast<size_t>(bytes)}, request) && input_.Skip(bytes);
 }
 

@@ -241,7 +241,10 @@ void FindReplacedValues(const CLI::App& app, std::vector<std::string>& warnings)
     const CLI::results_t& values = option->results();
     const bool takes_last = option->get_multi_option_policy() == CLI::MultiOptionPolicy::TakeLast;
     if (!takes_last || std::ranges::adjacent_find(values, std::not_equal_to()) == values.end()) continue;
-    warnings.push_back(StrCat(option->get_name(), " is given ", values.size(), " times; only the last value is used"));
+    // Newer versions of CLI11 list an option of the program under its commands too.
+    std::string warning =
+        StrCat(option->get_name(), " is given ", values.size(), " times; only the last value is used");
+    if (std::ranges::count(warnings, warning) == 0) warnings.push_back(std::move(warning));
   }
   for (const CLI::App* const command : app.get_subcommands({})) FindReplacedValues(*command, warnings);
 }

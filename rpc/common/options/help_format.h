@@ -22,25 +22,18 @@ inline constexpr char kCommonOptions[] = "Common options";
 // Lists the commands of `app` that have no heading yet under `heading`, which must end in "commands".
 void GroupNewCommands(CLI::App& app, const std::string& heading);
 
-class HelpFormat : public CLI::Formatter {
+// Does all of the layout itself, because that of CLI11 changes between versions.
+class HelpFormat : public CLI::FormatterBase {
  public:
   // Which of the program's options the help of a command repeats.
   enum class Inherit { kCommonOptions, kAllOptions };
 
-  explicit HelpFormat(Inherit inherit = Inherit::kCommonOptions);
+  explicit HelpFormat(Inherit inherit = Inherit::kCommonOptions) : inherit_(inherit) {}
 
   // Commands, arguments, options by group, then the footer.
   std::string make_help(const CLI::App* app, std::string name, CLI::AppFormatMode mode) const override;
-  std::string make_option_opts(const CLI::Option* option) const override;
-  std::string make_option_desc(const CLI::Option* option) const override;
-  std::string make_subcommand(const CLI::App* command) const override;
-  // A group of options, under its description.
-  std::string make_expanded(const CLI::App* group) const override;
 
  private:
-  std::string ListCommands(const CLI::App& app) const;
-  std::string ListGroup(const CLI::App& app, const std::string& heading) const;
-  std::string ListOptions(const CLI::App& app) const;
   std::string ListInheritedOptions(const CLI::App& command) const;
 
   Inherit inherit_;

@@ -133,14 +133,20 @@ std::optional<int> LayeredOptions::Parse(const std::vector<std::string>& argumen
   return std::nullopt;
 }
 
-// An empty variable counts as none. For a list that would be a surprise: the program would go on with another one.
 Status LayeredOptions::CheckEnvironment() const {
   for (const Entry& entry : entries_) {
     const std::string variable = EnvironmentName(entry.name);
     const char* const value = std::getenv(variable.c_str());
-    if (entry.option->get_items_expected_max() == 1 || entry.option->count() > 0 || value == nullptr) continue;
-    return absl::InvalidArgumentError(
-        StrCat(variable, " is set in the environment, and empty; unset it, or name one at least"));
+    if (entry.option->count() > 0 || value == nullptr) continue;
+    if (*value != '\0') {
+      // Since 2.4, CLI11 silently skips a variable that fails its check, and checks a list before splitting it.
+      entry.option->add_result(value);
+      entry.option->run_callback();
+    } else if (entry.option->get_items_expected_max() > 1) {
+      // An empty variable counts as none. For a list that would be a surprise: the program would use another one.
+      return absl::InvalidArgumentError(
+          StrCat(variable, " is set in the environment, and empty; unset it, or name one at least"));
+    }
   }
   return OkStatus();
 }

@@ -19,14 +19,14 @@ expect 0 cmake --install "$DECREE_BIN/.." --component client --prefix "$work/fir
 mv "$work/first" "$work/decree"
 expect 0 cmake -S "$examples" -B "$work/bin" -DCMAKE_PREFIX_PATH="$work/decree" -DCMAKE_CXX_FLAGS="-Wall -Wextra -Werror"
 expect 0 cmake --build "$work/bin" -j2
-PKG_CONFIG_PATH=$(dirname "$(find "$work/decree" -name decree.pc)")
+PKG_CONFIG_PATH=$(dirname "$(find "$work/decree" -name decree.pc)")${PKG_CONFIG_PATH:+:$PKG_CONFIG_PATH}
 export PKG_CONFIG_PATH
 read -ra cflags < <(pkg-config --cflags decree)
 read -ra libs < <(pkg-config --libs decree)
 # All of the library fits into a shared one, and needs no more than it says.
-expect 0 c++ -shared -o "$work/plugin.so" "$(find "$work/decree" -name libdecree_client.a -printf '-Wl,--whole-archive,%p,--no-whole-archive')" \
+expect 0 "${CXX:-c++}" -shared -o "$work/plugin.so" "$(find "$work/decree" -name libdecree_client.a -printf '-Wl,--whole-archive,%p,--no-whole-archive')" \
   "${libs[@]}" -Wl,--no-undefined
-c++ -std=c++20 "${cflags[@]}" -E -dM "$examples/bank.cc" >"$work/macros"
+"${CXX:-c++}" -std=c++20 "${cflags[@]}" -E -dM "$examples/bank.cc" >"$work/macros"
 ! grep -E '^#define (CHECK|LOG|RETURN_IF_ERROR|ASSIGN_OR_RETURN)\b' "$work/macros" || fail "the headers define macros"
 
 # ---- As a subdirectory: it leaves the application's settings alone, and looks for nothing that only a server needs ----

@@ -378,7 +378,9 @@ TEST_F(HedgeTest, WhereNobodyHasWhatWasSeenTheErrorNamesTheNewest) {
   Connect({.endpoints = {second_.address(), third_.address()}, .attempt_timeout = Seconds(600)});
   ASSERT_TRUE(client_->consistency().Observe("9-abcdef").ok());
   Future<v1::GetResponse> get = client_->Async(v1::GetRequest(), {.read = ReadOptions::Stale()});
-  EXPECT_EQ(Next().get().freshness().ShortDebugString(), "at_least: \"9-abcdef\" wait_max_us: 100000");
+  const auto freshness = Next().get().freshness();
+  EXPECT_EQ(freshness.at_least(), "9-abcdef");
+  EXPECT_EQ(freshness.wait_max_us(), 100000U);
   while (second_.requests() + third_.requests() < 2) std::this_thread::sleep_for(Milliseconds(1));
   Answer(second_, Behind(7));
   std::this_thread::sleep_for(Milliseconds(5));
