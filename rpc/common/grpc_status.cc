@@ -16,12 +16,16 @@ std::string ReasonOf(const grpc::Status& status) {
   return found == std::string::npos ? text : text.substr(found + kNotConnected.size());
 }
 
-std::string HandshakeAdvice(const grpc::Status& status, bool uses_tls) {
+std::string HandshakeAdvice(const grpc::Status& status, bool uses_tls, bool has_certificate) {
   const std::string text = status.error_message();
   if (!text.starts_with(kNoAddressWorks) || text.find(kNotConnected) != std::string::npos) return "";
   if (!uses_tls) return "; if that port requires TLS, set the options cacert and, if needed, cert and key";
+  if (!has_certificate) {
+    return "; the TLS handshake failed. If the node requires a client certificate, set the options cert and key. "
+           "Otherwise check that the port uses TLS, that cacert is its CA, and that its certificate names this host";
+  }
   return "; the TLS handshake failed. Check that the port uses TLS, that each side trusts the CA of the other, that "
-         "no certificate is missing or expired, and that the node's certificate names this host";
+         "no certificate has expired, and that the node's certificate names this host";
 }
 
 grpc::Status ToGrpc(const Status& status) {

@@ -19,7 +19,7 @@ std::string ReasonOf(const grpc::Status& status);
 
 // The likely cause, starting with "; ", if a TCP connection was made but failed before HTTP/2 began; otherwise empty.
 // gRPC has no code for that case, so this is only a hint.
-std::string HandshakeAdvice(const grpc::Status& status, bool uses_tls);
+std::string HandshakeAdvice(const grpc::Status& status, bool uses_tls, bool has_certificate);
 
 // Converts Abseil's status, whose codes are the same.
 grpc::Status ToGrpc(const Status& status);

@@ -47,7 +47,7 @@ bool MayPass(const grpc::Status& status) {
 }
 
 std::string LinkAdvice(const grpc::Status& status, bool uses_tls) {
-  std::string advice = HandshakeAdvice(status, uses_tls);
+  std::string advice = HandshakeAdvice(status, uses_tls, /*has_certificate=*/true);
   if (uses_tls || advice.empty()) return advice;
   return "; if that node requires TLS, this one needs --peer-cert, and --peer-tls prefer or require";
 }

@@ -108,8 +108,9 @@ void Ports::StopListening() {
 }
 
 void Ports::Check() {
-  tls_.client->Reload(peer_address_);
   tls_.peer->Reload(peer_address_);
+  // Only the peer port knows which CA must have signed the node's certificate.
+  tls_.client->Reload(peer_address_, tls_.peer.get());
   if (const std::optional<std::string> problem = MoveProblem()) {
     LOG_EVERY_T(WARNING, 600) << *problem;
   }

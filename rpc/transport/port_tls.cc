@@ -65,7 +65,8 @@ StatusOr<std::unique_ptr<PortTls>> PortTls::Open(Kind kind, const TlsSettings& s
   std::unique_ptr<PortTls> tls(new PortTls(kind, settings));
   if (!settings.has_tls()) return tls;
   // Not a usage error: a service manager should retry, because the files may be about to arrive.
-  if (const Status loaded = tls->Load(""); !loaded.ok()) return absl::FailedPreconditionError(loaded.message());
+  if (const Status loaded = tls->Load("", nullptr); !loaded.ok())
+    return absl::FailedPreconditionError(loaded.message());
   tls->MakeCredentials();
   return tls;
 }
@@ -84,10 +85,14 @@ StatusOr<PortTls::Contents> PortTls::ReadFiles() const {
   return contents;
 }
 
-Status PortTls::Load(const std::string& address) {
+Status PortTls::Load(const std::string& address, const PortTls* stricter) {
   ASSIGN_OR_RETURN(Contents next, ReadFiles());
   if (next == current_) return OkStatus();
   const TlsOptions& files = settings_.files;
+  // The other port reports the problem.
+  if (stricter != nullptr && stricter->settings_.files.cert == files.cert && stricter->current_.cert != next.cert) {
+    return OkStatus();
+  }
   const auto wrong = [this](const char* suffix, const std::string& path, const Status& why) {
     return absl::InvalidArgumentError(StrCat(Option(suffix), ": ", path, ": ", why.message()));
   };
@@ -139,10 +144,10 @@ void PortTls::MakeCredentials() {
 }
 #pragma GCC diagnostic pop
 
-void PortTls::Reload(const std::string& address) {
+void PortTls::Reload(const std::string& address, const PortTls* stricter) {
   if (!settings_.has_tls()) return;
   std::vector<std::string> problems;
-  if (const Status loaded = Load(address); !loaded.ok()) {
+  if (const Status loaded = Load(address, stricter); !loaded.ok()) {
     problems.push_back(StrCat(loaded.message(), ". The last good files stay in use"));
   }
   const auto warn_of_expiry = [&](const char* suffix, std::time_t expiry) {

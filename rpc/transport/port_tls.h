@@ -40,7 +40,8 @@ class PortTls {
 
   // Takes over changed files if they are good, and logs new problems. Open connections are not affected. `address` is
   // the one that a peer certificate must name.
-  void Reload(const std::string& address);
+  // If `stricter` uses the same certificate file, a new certificate is taken over only after that port has taken it.
+  void Reload(const std::string& address, const PortTls* stricter = nullptr);
   // Rejected files, a wrong host, and expiry within 30 days, as of the last `Reload`.
   const std::vector<std::string>& problems() const { return problems_; }
 
@@ -59,7 +60,7 @@ class PortTls {
   std::string Option(const char* suffix) const;
   StatusOr<Contents> ReadFiles() const;
   // Reads and validates the files, and hands them to gRPC if they have changed.
-  Status Load(const std::string& address);
+  Status Load(const std::string& address, const PortTls* stricter);
   void MakeCredentials();
 
   const Kind kind_;

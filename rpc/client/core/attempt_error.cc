@@ -48,7 +48,8 @@ AttemptError ReadAttemptError(const AttemptEnd& end, const std::string& endpoint
     error.may_have_run = end.detail->outcome() != v1::ErrorDetail::OUTCOME_NOT_EXECUTED;
     error.asks_another = end.detail->reason() == v1::ErrorDetail::REASON_ASK_ANOTHER;
     if (error.code == absl::StatusCode::kUnimplemented) {
-      error.text = StrCat(endpoint, " does not know this request (", error.text, "); is it a decreed of this version?");
+      error.text =
+          StrCat(endpoint, " does not know this request (", error.text, "); check the port, and the node's version");
     }
     return error;
   }

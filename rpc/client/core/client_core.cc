@@ -166,7 +166,8 @@ AttemptError ClientCore::Diagnose(const Operation& operation, Time now) {
   const std::string& address = endpoints_.address(operation.endpoint);
   const Duration waited = now - operation.sent_at;
   AttemptError error = ReadAttemptError(operation.end, address, waited);
-  error.text += HandshakeAdvice(operation.end.status, /*uses_tls=*/!options_.tls.cacert.empty());
+  error.text += HandshakeAdvice(operation.end.status, /*uses_tls=*/!options_.tls.cacert.empty(),
+                                /*has_certificate=*/!options_.tls.cert.empty());
   if (error.is_broken && error.code == absl::StatusCode::kDeadlineExceeded) {
     Signs& signs = signs_[operation.endpoint];
     signs.unanswered_since = std::min(signs.unanswered_since, std::max(operation.sent_at, signs.heard_at));

@@ -135,7 +135,7 @@ rejected() {  # COMMAND...
 }
 rejected decree && says "requires TLS"
 await grep "rejected a clear-text connection" "$work"/n?.log
-rejected decree --cacert "$own/ca.crt" && says "TLS handshake failed"
+rejected decree --cacert "$own/ca.crt" && says "TLS handshake failed.*set the options cert and key"
 await grep "grpc: " "$work"/n?.log
 rejected as "$foreign/admin" && says "TLS handshake failed" && never_says ssl_transport_security
 expect 2 as "$work/expired" get k && says "has expired"
@@ -189,6 +189,13 @@ cp "$own/n2.crt" "$work/good.crt"
 cp "$own/n3.crt" "$own/n2.crt"
 await health_says "does not belong to.*last good files stay in use"
 serves 2 "$work/good.crt" || fail "a bad pair has replaced the good one"
+# Only the peer port can tell that the CA is wrong, but the client port must not lock clients out either.
+expect 0 openssl req -x509 -key "$own/n2.key" -CA "$foreign/ca.crt" -CAkey "$foreign/ca.key" -subj /CN=n2 -out "$work/foreign.crt" \
+  -config /dev/null -addext "subjectAltName=IP:$(peer_address 2 | cut -d: -f1)"
+mv "$work/foreign.crt" "$own/n2.crt"
+await health_says "peers would reject.*last good files stay in use"
+sleep 1.5
+serves 2 "$work/good.crt" || fail "the client port has taken a certificate that the peer port rejected"
 # As Windows editors save it.
 { printf '\xef\xbb\xbf'; sed 's/$/\r/' "$work/good.crt"; } >"$own/n2.crt"
 { printf '\xef\xbb\xbf'; sed 's/$/\r/' "$own/n2.key"; } >"$work/saved.key" && mv "$work/saved.key" "$own/n2.key"
