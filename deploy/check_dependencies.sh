@@ -32,18 +32,20 @@ for name in "${commands[@]}"; do
   command -v "$name" >/dev/null || missing+=("the command $name")
 done
 command -v ninja >/dev/null || command -v make >/dev/null || missing+=("the command ninja or make")
-if command -v "${CXX:-c++}" >/dev/null; then
+if ! command -v "${CXX:-c++}" >/dev/null; then
+  missing+=("perhaps libraries, which cannot be checked without a compiler: ${libraries[*]%%:*}")
+elif ! complaint=$("${CXX:-c++}" "${flags[@]}" -E -x c++ - 2>&1 </dev/null); then
+  missing+=("a compiler that works with CXXFLAGS=\"${CXXFLAGS:-}\"; ${CXX:-c++} says: ${complaint%%$'\n'*}")
+else
   for library in "${libraries[@]}"; do
     printf '#if !__has_include(<%s>)\n#error\n#endif\n' "${library#*:}" |
       "${CXX:-c++}" "${flags[@]}" -E -x c++ - >/dev/null 2>&1 || missing+=("${library%%:*}, with its header ${library#*:}")
   done
-else
-  missing+=("perhaps libraries, which cannot be checked without a compiler: ${libraries[*]%%:*}")
 fi
-[ ${#missing[@]} -eq 0 ] && exit 0
+[ ${#missing[@]} -gt 0 ] || { echo "All tools and libraries are installed."; exit 0; }
 
 {
-  echo "This system has no apt. Install the following with its package manager, or add their prefix to CMAKE_PREFIX_PATH:"
+  echo "Install the following with this system's package manager, or add their prefix to CMAKE_PREFIX_PATH:"
   printf '  %s\n' "${missing[@]}"
 } >&2
 exit 1

@@ -105,13 +105,19 @@ void AddReason(const v1::ErrorDetail& detail, json& object) {
 
 StatusOr<std::string> ReadValue(const std::string& argument) {
   if (argument != "-") return argument;
-  // One byte more than a value may have, so that the error can tell.
+  // One byte more than a value may have, to detect a longer one.
   std::string value(kv::kValueBytesMax + 1, '\0');
   std::cin.read(value.data(), static_cast<std::streamsize>(value.size()));
   value.resize(static_cast<size_t>(std::cin.gcount()));
   RETURN_IF_ERROR(CheckStandardInput());
-  RETURN_IF_ERROR(kv::CheckValue(value));
-  return value;
+  if (value.size() <= kv::kValueBytesMax) return value;
+  v1::ErrorDetail detail;
+  detail.set_reason(v1::ErrorDetail::REASON_TOO_LARGE);
+  detail.set_outcome(v1::ErrorDetail::OUTCOME_NOT_EXECUTED);
+  detail.set_safe_to_retry(true);
+  return WithDetail(absl::InvalidArgumentError(StrCat("the value on standard input is too large; the limit is ",
+                                                      kv::kValueBytesMax, " bytes")),
+                    detail);
 }
 
 // std::cin does not distinguish an error from the end of its input.

@@ -82,7 +82,11 @@ void Callers::Connection::OnIdle(CallState& call, Time now) {
 
 bool Callers::Connection::MakeLongLived(CallState& call, Time now) {
   if (call.is_long_lived) return true;
-  if (!callers_.streams_.HasRoomFor(client_->second.streams)) return false;
+  if (!callers_.streams_.HasRoomFor(client_->second.streams)) {
+    callers_.actions_.note(StrCat(client(), " has used up its share of the ", callers_.limits_.streams,
+                                  " long-lived streams, and new ones are rejected; raise --streams-max"));
+    return false;
+  }
   OnCallGone(call, now);
   unserved_ = 0;
   call = {.is_long_lived = true};

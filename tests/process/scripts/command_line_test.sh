@@ -69,7 +69,7 @@ decree get bytes | cmp - "$work/bytes" || fail "bytes do not come back as they w
 expect 0 decree put empty ""
 expect 0 decree get empty && [ ! -s "$work/out" ]
 head -c 1048577 /dev/zero >"$work/bytes"
-expect 2 decree put bytes - <"$work/bytes" && says "1048577 bytes; the limit is 1048576"
+expect 2 decree put bytes - --json <"$work/bytes" && says "the limit is 1048576 bytes" && says REASON_TOO_LARGE
 expect 2 decree put "" x && says "the key is empty"
 expect 2 decree get "" && says "the key is empty"
 expect 0 decree put bytes kept

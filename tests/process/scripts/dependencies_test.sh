@@ -13,6 +13,8 @@ if check; then fail "protoc is missing"; fi
 [ "$(tail -n +2 "$work/err")" = "  the command protoc" ] || fail "only protoc is missing"
 ln -s "$(command -v protoc)" "$work/protoc"
 check || fail "nothing is missing"
+if CXXFLAGS=--no-such-flag check; then fail "the compiler rejects the flag"; fi
+[[ $(tail -n +2 "$work/err") = "  a compiler that works"*no-such-flag* ]] || fail "only the flag is wrong"
 if CXXFLAGS=-nostdinc check; then fail "no header can be found"; fi
 grep -q "LevelDB, with its header leveldb/db.h" "$work/err" || fail "LevelDB is missing"
 CXXFLAGS=-nostdinc CMAKE_PREFIX_PATH=/absent:/usr check || fail "the prefix has the headers"

@@ -151,6 +151,7 @@ TEST_F(StreamTest, LongLivedStreamsHaveAPoolOfTheirOwn) {
   const grpc::Status status = caller->Status(Open(*caller, kLongLived, {"a"}));
   EXPECT_EQ(status.error_code(), grpc::StatusCode::RESOURCE_EXHAUSTED);
   EXPECT_THAT(status.error_message(), testing::HasSubstr("--streams-max"));
+  EXPECT_THAT(port_.Problems(), testing::ElementsAre(testing::HasSubstr("--streams-max")));
   first.context.TryCancel();
   streams_[0] = nullptr;
   while (port_.CountUsage().streams > 2) Turn();
