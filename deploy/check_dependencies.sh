@@ -8,13 +8,15 @@ libraries=(
   gRPC:grpcpp/grpcpp.h Protobuf:google/protobuf/message.h Abseil:absl/status/status.h LevelDB:leveldb/db.h
   glog:glog/logging.h xxHash:xxhash.h CLI11:CLI/CLI.hpp nlohmann-json:nlohmann/json.hpp toml++:toml++/toml.h
   OpenSSL:openssl/ssl.h gperftools:gperftools/tcmalloc.h GoogleTest:gtest/gtest.h GoogleMock:gmock/gmock.h
-  "Google Benchmark:benchmark/benchmark.h"
+  Boost:boost/beast/http.hpp prometheus-cpp:prometheus/text_serializer.h "Google Benchmark:benchmark/benchmark.h"
 )
 case ${1:-} in
-  --tests) commands+=(openssl pkg-config python3 clang-format groff xz) ;;
+  --tests) commands+=(openssl pkg-config python3 clang-format groff xz curl) ;;
   --fuzz) commands+=(clang++) ;;
   --lint) commands+=(clang++ clang-tidy shellcheck mypy python3) ;;
   --bench) commands+=(python3 strace) ;;
+  --package) commands+=(dpkg-deb dpkg-shlibdeps file) ;;
+  --monitoring | --hosts | --containers) commands+=(apt-get) ;;
   "") ;;
   -h | --help) sed -n '1d; /^#/!q; s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; exit ;;
   *) echo "check_dependencies.sh: unknown option $1; see packages.sh --help" >&2; exit 2 ;;

@@ -103,8 +103,8 @@ read_config() {
     fi
   done <"$config"
   # Each node has its own, or none.
-  ! grep -qE '^ *"?(data|cluster|node|listen-client|listen-peer|log-dir)"? *=' "$config" ||
-    fail "$config: data, cluster, node, listen-client, listen-peer and log-dir cannot be the same for all nodes"
+  ! grep -qE '^ *"?(data|cluster|node|listen-client|listen-peer|listen-http|log-dir)"? *=' "$config" ||
+    fail "$config: data, cluster, node, listen-client, listen-peer, listen-http and log-dir cannot be the same for all nodes"
   mkdir -p "$data"
   # Line numbers stay as they are in the file, for what is said about them.
   awk 'is_nodes { print; next } { print "#" } /^\[decreed\]/ { is_nodes = 1 }' "$config" >"$options.new"

@@ -5,22 +5,28 @@
 #   --fuzz    also those for the tests and the fuzzers
 #   --lint    also those for the linters
 #   --bench   also those for the benchmark scripts
+#   --package, --monitoring, --hosts, --containers
+#             also those for building .deb files, or for that part of the tests
 set -euo pipefail
 
 packages=(
   build-essential cmake ninja-build mold ccache pkg-config
   libgrpc++-dev protobuf-compiler-grpc libprotobuf-dev protobuf-compiler libabsl-dev
   libleveldb-dev libsnappy-dev libgoogle-glog-dev libxxhash-dev libcli11-dev nlohmann-json3-dev
-  libtomlplusplus-dev libssl-dev openssl
+  libtomlplusplus-dev libssl-dev openssl libboost-dev prometheus-cpp-dev
   libgoogle-perftools-dev
   libgtest-dev libgmock-dev libbenchmark-dev
 )
-for_tests=(systemd clang-format groff-base python3-grpcio python3-protobuf procps xz-utils)  # systemd for systemd-analyze
+for_tests=(systemd clang-format groff-base python3-grpcio python3-protobuf procps xz-utils curl)  # systemd for systemd-analyze
 case ${1:-} in
   --tests) packages+=("${for_tests[@]}") ;;
   --fuzz) packages+=("${for_tests[@]}" clang libclang-rt-dev) ;;
   --lint) packages+=(clang clang-tidy shellcheck mypy python3-venv) ;;
   --bench) packages+=(python3 strace) ;;
+  --package) packages+=(dpkg-dev file) ;;
+  --monitoring) packages+=(python3 chromium chromium-driver fonts-dejavu-core) ;;
+  --hosts) packages+=(dpkg-dev file lintian debootstrap systemd-container iproute2 openssh-client git curl) ;;
+  --containers) packages+=(buildah debootstrap iproute2 python3-yaml) ;;
   "") ;;
   -h | --help) sed -n '1d; /^#/!q; s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; exit ;;
   *) echo "packages.sh: unknown option $1; see packages.sh --help" >&2; exit 2 ;;

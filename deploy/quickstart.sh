@@ -92,4 +92,6 @@ cat <<TEXT
   decree cas greeting hi --expect hello
   decree status                      $top/deploy/cluster.sh --help
   $top/deploy/cluster.sh down        (or wipe, which removes the data)
+
+Open the status page at http://${endpoints[0]}/ in a browser. Every node has it, and /metrics too.
 TEXT

@@ -9,11 +9,11 @@ prefix=$build/conda
 
 skip() { echo "current_libraries.sh: $*" >&2; exit 77; }
 
-if [ ! -x "$prefix/bin/grpc_cpp_plugin" ]; then
+if [ ! -x "$prefix/bin/grpc_cpp_plugin" ] || [ ! -d "$prefix/include/prometheus" ]; then
   command -v micromamba >/dev/null || skip "micromamba is missing; see https://mamba.readthedocs.io"
   micromamba create --yes --quiet --prefix "$prefix" --override-channels --channel conda-forge \
     cxx-compiler pkg-config libgrpc libprotobuf glog leveldb snappy zlib openssl xxhash gperftools cli11 nlohmann_json \
-    tomlplusplus gtest gmock benchmark || skip "cannot install the libraries from conda-forge"
+    tomlplusplus gtest gmock benchmark libboost-headers prometheus-cpp || skip "cannot install the libraries from conda-forge"
 fi
 echo "Testing with $("$prefix/bin/c++" --version | head -n 1) and:"
 basename -s .json "$prefix"/conda-meta/{libgrpc,libprotobuf,glog}-[0-9]*.json

@@ -1,6 +1,7 @@
 add_library(decree_paxos_base STATIC
   byte_reader.cc
   checksum.cc
+  duration_histogram.cc
   end_process.cc
   planted_bug.cc
   posix_clock.cc

@@ -25,12 +25,14 @@ class SlowWork {
   // The clock must outlive this object.
   explicit SlowWork(const Clock& clock) : clock_(clock) {}
 
-  // Does it and notes how long it took. `what` completes "… took 120 ms".
+  // Does it, and notes and returns how long it took. `what` completes "… took 120 ms".
   template <typename Work>
-  void Measure(const char* what, Work&& work) {
+  Duration Measure(const char* what, Work&& work) {
     const Time began = clock_.Now();
     std::forward<Work>(work)();
-    Note(what, clock_.Now() - began);
+    const Duration taken = clock_.Now() - began;
+    Note(what, taken);
+    return taken;
   }
   void Note(const char* what, Duration taken) {
     if (taken >= kSlow) NoteSlow(what, taken);

@@ -131,6 +131,8 @@ class Replica {
   NodeId leader() const { return leader_; }
   // The ballot of the leader that this node follows, or its own.
   Ballot ballot() const { return leader_ballot_; }
+  // Why that ballot began, as this node saw it: the `reason` in its log.
+  const char* leader_reason() const { return leader_reason_; }
   Ballot promised() const { return acceptor_.promised(); }
   Slot chosen_index() const { return learner_.chosen_index(); }
   Slot applied() const { return applied_; }
@@ -182,6 +184,8 @@ class Replica {
   bool IsLeaderSilent(Time now) const;
   // It knows all slots up to this one, as it has said.
   Slot HeldBy(NodeId member) const;
+  // The last slot that a member has reported as applied.
+  Slot AppliedBy(NodeId member) const { return HoldingOf(member).applied; }
   const Identity& self() const { return self_; }
   // What this program understands, and its version.
   const FeatureLevel& speaks() const { return options_.speaks; }
@@ -369,6 +373,7 @@ class Replica {
   Time more_spoken_since_ = kTimeNever;  // by all members, than the configuration's level
   NodeId leader_;
   Ballot leader_ballot_;
+  const char* leader_reason_ = "";
   Predecessor predecessor_;
   uint64_t highest_round_ = 0;  // seen anywhere
   Time last_input_;

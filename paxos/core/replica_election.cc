@@ -118,6 +118,7 @@ void Replica::TryToLead(Time now) {
   if (!IsPlanted(PlantedBug::kLeaderTakesValues)) learner_.OnLeading();
   leader_ = self_.node;
   leader_ballot_ = proposer_.ballot();
+  leader_reason_ = candidature.reason;
   election_.OnLeading();
   LOG(INFO) << "n" << self_.node << " leads: ballot=" << proposer_.ballot() << " reason=" << candidature.reason
             << " predecessor=" << NameOf(predecessor_.node) << " first_slot=" << chosen_index().Next()
@@ -178,8 +179,8 @@ void Replica::FollowLeader(const Envelope& envelope, Ballot ballot, Slot chosen_
   if (is_halted()) return;
   if (role() != Role::kFollower) StepDown("higher_ballot", now, out);
   if (leader_ != leader || leader_ballot_ != ballot) {
-    LOG(INFO) << "n" << self_.node << " follows n" << leader << ": ballot=" << ballot
-              << " reason=" << (leader_ != kNoNode ? "higher_ballot" : WhyNewLeader())
+    leader_reason_ = leader_ != kNoNode ? "higher_ballot" : WhyNewLeader();
+    LOG(INFO) << "n" << self_.node << " follows n" << leader << ": ballot=" << ballot << " reason=" << leader_reason_
               << " predecessor=" << NameOf(predecessor_.node);
     LoseLeader(out);
     leader_ = leader;

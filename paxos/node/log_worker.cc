@@ -38,6 +38,7 @@ void LogWorker::Do(const char* what, std::function<void(SegmentLog&)> work, std:
 
 void LogWorker::NoteDuration(const char* what, Time began, Time ended) {
   const Duration taken = ended - began;
+  last_duration_ = taken;
   slow_work_.Note(what, taken);
   if (taken >= kSlow) slow_until_ = std::min(std::max(slow_until_, ended) + 3 * taken, ended + kSlowForMax);
 }

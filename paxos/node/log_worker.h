@@ -40,6 +40,9 @@ class LogWorker {
   // What it takes on disk, or took before another thread had it.
   uint64_t bytes() const { return is_out_ ? bytes_ : log_.SizeBytes(); }
 
+  // How long the latest finished piece of work took.
+  Duration last_duration() const { return last_duration_; }
+
   // While so, nothing is handed out.
   void KeepHere(bool is_needed_here) { is_needed_here_ = is_needed_here; }
   // The log must be here. `done` is called by the node's thread, if only later. `what`: see SlowWork.
@@ -55,6 +58,7 @@ class LogWorker {
   const Clock& clock_;
   SlowWork& slow_work_;
   Time slow_until_ = Time::min();
+  Duration last_duration_ = Duration::zero();
   bool is_needed_here_ = false;
   bool is_out_ = false;
   Time out_since_;

@@ -229,6 +229,7 @@ void Node::OnWritten(std::vector<RecordBatch> batches, std::optional<Group> grou
     // An election may need this node's promise.
     return replica_.OnPromiseDurable(log_.log()->durable_promise(), clock_.Now(), out_);
   }
+  counts_.log_syncs.Add(log_.last_duration());
   replica_.OnLogGroup(*group);
   replica_.OnDurable(batches.back().ticket, clock_.Now(), out_);
   // What waited for the log, votes above all: a leader is not to wait until this node has applied what
@@ -263,8 +264,8 @@ void Node::NotePlacements(const std::vector<Placement>& placements) {
 void Node::Apply(const ApplyQueue::Batch& batch) {
   for (const ChosenEntry& chosen : batch.entries) bytes_since_checkpoint_ += EntryBytes(*chosen.entry);
   std::vector<CommandAnswer> answers;
-  slow_work_.Measure("applying commands",
-                     [&] { state_machine_.Apply(batch.slots, proposed_.empty() ? nullptr : &answers); });
+  counts_.applies.Add(slow_work_.Measure(
+      "applying commands", [&] { state_machine_.Apply(batch.slots, proposed_.empty() ? nullptr : &answers); }));
   const Slot last = batch.entries.back().slot;
   CHECK_EQ(state_machine_.applied(), last);
   replica_.OnApplied({.slot = last, .digest = state_machine_.digest()}, clock_.Now(), out_);
@@ -397,6 +398,7 @@ void Node::InstallSnapshot() {
   }
   const Slot slot = state_machine_.applied();
   CHECK_EQ(slot, snapshot.slot());
+  ++counts_.snapshots_installed;
   if (!IsPlanted(PlantedBug::kLogNotCutOff)) log_.log()->DropUpTo(slot);
   const StatusOr<Configuration> configuration = CurrentConfiguration(*log_.log(), state_machine_);
   CHECK(configuration.ok()) << configuration.status();

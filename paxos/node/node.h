@@ -18,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include "paxos/base/duration_histogram.h"
 #include "paxos/base/progress.h"
 #include "paxos/base/slow_work.h"
 #include "paxos/base/state_machine.h"
@@ -55,6 +56,13 @@ struct ProposalEnd {
 struct ReadEnd {
   bool granted = false;  // The state machine may be read now.
   RefusedRead::Reason reason = RefusedRead::Reason::kNoLeader;
+};
+
+// What a node has done since its start.
+struct NodeCounts {
+  DurationHistogram log_syncs;  // each write of the log, with its sync
+  DurationHistogram applies;    // each batch of slots
+  uint64_t snapshots_installed = 0;
 };
 
 using OnProposalEnd = std::function<void(ProposalEnd)>;
@@ -138,6 +146,7 @@ class Node {
   // For other threads.
   const PublishedState& published() const { return published_; }
   ReadCounts read_counts() const;
+  const NodeCounts& counts() const { return counts_; }
   // What came up since the last call that cannot be right, for the operator; one line each, a few at most.
   std::vector<std::string> TakeProblems() { return std::exchange(problems_, {}); }
   // Changes whenever the role, the leader or the ballot does.
@@ -191,6 +200,7 @@ class Node {
 
   const Options options_;
   SlowWork slow_work_;
+  NodeCounts counts_;
   LogWorker log_;
   StateMachine& state_machine_;
   Transport& transport_;

@@ -26,7 +26,8 @@ add_library(decree_cli STATIC
   upgrade.cc
   writes.cc
 )
-target_link_libraries(decree_cli PUBLIC decree::client decree::backup_files PRIVATE decree::kv_limits nlohmann_json::nlohmann_json)
+target_link_libraries(decree_cli PUBLIC decree::client decree::backup_files
+  PRIVATE decree::kv_limits decree::status_json nlohmann_json::nlohmann_json)
 target_compile_options(decree_cli PRIVATE ${decree_cold_code})
 set_target_properties(decree_cli PROPERTIES UNITY_BUILD_BATCH_SIZE 30)
 

@@ -10,6 +10,7 @@
 #include <absl/strings/str_join.h>
 
 #include "rpc/cli/json_output.h"
+#include "rpc/common/version_skew.h"
 
 namespace decree::rpc::cli {
 namespace {
@@ -159,6 +160,21 @@ std::vector<std::string> ProblemsOfNodes(const std::vector<NodeAnswer>& answers)
   return problems;
 }
 
+std::vector<v1::Problem> WarningsOf(const std::vector<NodeAnswer>& answers) {
+  std::vector<v1::Problem> warnings;
+  std::vector<const v1::NodeStatusResponse*> nodes;
+  for (const NodeAnswer& answer : answers) {
+    if (!answer.status.ok()) continue;
+    nodes.push_back(&*answer.status);
+    for (v1::Problem warning : answer.status->warnings()) {
+      warning.set_text(StrCat(NodeName(*answer.status), ": ", warning.text()));
+      warnings.push_back(std::move(warning));
+    }
+  }
+  if (const std::optional<v1::Problem> skew = FindVersionSkew(nodes)) warnings.push_back(*skew);
+  return warnings;
+}
+
 // ---- Each node ----
 
 struct Line {
@@ -183,9 +199,22 @@ void PrintAsJson(const std::vector<NodeAnswer>& answers, const Health& health) {
     const Line line = LineOf(answer);
     json node{{"endpoint", answer.endpoint}, {"state", line.state}, {"problems", line.problems}};
     if (answer.status.ok()) node["node"] = answer.status->node();
+    json& codes = node["problem_codes"] = json::array();
+    if (answer.status.ok()) {
+      for (const v1::Problem& problem : answer.status->problems())
+        codes.push_back(v1::Problem::Code_Name(problem.code()));
+    } else {
+      codes.push_back(v1::Problem::Code_Name(v1::Problem::CODE_PEER_UNREACHABLE));
+    }
     nodes.push_back(std::move(node));
   }
-  PrintJson(std::cout, {{"health", WordFor(health.grade)}, {"nodes", nodes}, {"problems", health.of_cluster}});
+  json warnings = json::array();
+  for (const v1::Problem& warning : health.warnings) {
+    warnings.push_back({{"code", v1::Problem::Code_Name(warning.code())}, {"text", warning.text()}});
+  }
+  PrintJson(
+      std::cout,
+      {{"health", WordFor(health.grade)}, {"nodes", nodes}, {"problems", health.of_cluster}, {"warnings", warnings}});
 }
 
 void PrintLines(const std::vector<NodeAnswer>& answers, const Health& health) {
@@ -224,8 +253,10 @@ uint64_t LagOf(const v1::NodeStatusResponse& status, uint64_t newest_chosen) {
 
 Health Judge(const std::vector<NodeAnswer>& answers) {
   const bool has_service = HasService(answers);
-  Health health{
-      .grade = {}, .of_nodes = ProblemsOfNodes(answers), .of_cluster = ProblemsOfCluster(answers, has_service)};
+  Health health{.grade = {},
+                .of_nodes = ProblemsOfNodes(answers),
+                .of_cluster = ProblemsOfCluster(answers, has_service),
+                .warnings = WarningsOf(answers)};
   health.grade = GradeOf(answers, has_service, health.of_cluster);
   return health;
 }
@@ -234,6 +265,7 @@ void PrintProblems(const Health& health) {
   for (const auto& problems : {health.of_nodes, health.of_cluster}) {
     for (const std::string& problem : problems) std::cout << "problem: " << problem << '\n';
   }
+  for (const v1::Problem& warning : health.warnings) std::cout << "warning: " << warning.text() << '\n';
 }
 
 int ExitCodeOf(Grade grade) {

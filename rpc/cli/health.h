@@ -33,6 +33,8 @@ struct Health {
   // that do not answer have no line.
   std::vector<std::string> of_nodes;
   std::vector<std::string> of_cluster;
+  // These do not affect the grade. The text names the node that gives the warning.
+  std::vector<v1::Problem> warnings;
 };
 Health Judge(const std::vector<NodeAnswer>& answers);
 

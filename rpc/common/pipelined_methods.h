@@ -13,6 +13,7 @@ template <typename RequestType, typename ResponseType, auto kRequestField, auto 
 struct PipelinedMethod {
   using Request = RequestType;
   using Response = ResponseType;
+  static constexpr v1::PipelinedRequest::RequestCase kRequestCase = kRequest;
   static bool IsIn(const v1::PipelinedRequest& wire) { return wire.request_case() == kRequest; }
   static bool IsIn(const v1::PipelinedResponse& wire) { return wire.response_case() == kResponse; }
   static Request& In(v1::PipelinedRequest& wire) { return *(wire.*kRequestField)(); }

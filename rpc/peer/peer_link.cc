@@ -201,7 +201,10 @@ void PeerLink::OnTooSlow() {
 void PeerLink::End() {
   if (state_ != State::kEnding) {
     const bool was_open = std::exchange(state_, State::kEnding) == State::kOpen;
-    if (was_open) lost_at_ = loop_.Now();
+    if (was_open) {
+      lost_at_ = loop_.Now();
+      ++breaks_;
+    }
     patience_timer_.Cancel();
     gathered_.clear();
     unsent_bytes_ = writing_bytes_;

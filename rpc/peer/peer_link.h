@@ -75,6 +75,8 @@ class PeerLink {
   void Close();
 
   bool is_open() const { return state_ == State::kOpen; }
+  // How often an open stream has broken.
+  uint64_t breaks() const { return breaks_; }
   // It was closed, and no event comes any more.
   bool is_closed() const { return state_ == State::kClosed; }
   // Why the peer will never hear this process again; nothing if it may.
@@ -136,6 +138,7 @@ class PeerLink {
   Time lost_at_;                                // since when the stream has been down
   std::map<std::string, std::string> reasons_;  // by address: why there was no stream last, as logged
   bool has_warned_ = false;
+  uint64_t breaks_ = 0;
   std::optional<paxos::Rejection> refusal_;
 
   MemberEvent<PeerLink, &PeerLink::OnStarted> started_{this};

@@ -32,6 +32,7 @@ class PeerNetwork {
 
   // The number of other members that this node reaches.
   uint32_t connected() const { return outgoing_.connected(); }
+  const PeerLink* ControlLink(paxos::NodeId node) const { return outgoing_.ControlLink(node); }
   void ReportProblems(NodeProblems& problems) const;
 
  private:

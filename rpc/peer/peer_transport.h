@@ -32,6 +32,8 @@ class PeerTransport final : public paxos::Transport {
 
   // The number of other members that both streams reach.
   uint32_t connected() const;
+  // Null if there is no stream to this node.
+  const PeerLink* ControlLink(paxos::NodeId node) const { return control_.Find(node); }
   // Why a member will never hear this process again; nothing if all may.
   std::optional<paxos::Rejection> Refusal() const;
   // The members that cannot be reached, and why.

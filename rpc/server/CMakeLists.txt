@@ -9,8 +9,11 @@ add_subdirectory(directory)
 add_subdirectory(process)
 
 add_library(decree_rpc STATIC
+  bootstrap.cc
   client_services.cc
   decreed.cc
+  http_ports.cc
+  node_monitor.cc
   ports.cc
   server.cc
   storage.cc
@@ -18,8 +21,9 @@ add_library(decree_rpc STATIC
 )
 add_library(decree::rpc ALIAS decree_rpc)
 target_link_libraries(decree_rpc
-  PUBLIC decree::rpc_api decree::rpc_directory decree::rpc_peer
-  PRIVATE decree::rpc_process)
+  PUBLIC decree::rpc_api decree::rpc_directory decree::rpc_monitoring decree::rpc_peer
+         decree::http_server
+  PRIVATE decree::client decree::rpc_process)
 
 add_executable(decreed decreed_main.cc)
 # The last two replace functions of the system, and count only where a program names them itself.

@@ -8,11 +8,6 @@
 #include "rpc/api/native/admin_api.h"
 
 namespace decree::rpc {
-namespace {
-
-constexpr Duration kTrackProblemsEvery = Seconds(1);
-
-}  // namespace
 
 ClientServices::ClientServices(const Parts& parts, const Options& options, StatusSources status)
     : parts_(parts),
@@ -33,10 +28,8 @@ ClientServices::ClientServices(const Parts& parts, const Options& options, Statu
       backups_(parts.loop, parts.node, parts.machine, parts.identity, parts.backup_reads),
       kv_api_(parts.loop, parts.methods, kv_, parts.admission, parts.answers),
       health_(parts.methods, parts.answers),
-      reflection_(parts.loop, parts.methods, parts.answers),
-      problem_timer_(parts.loop.timers(), [this] { TrackProblems(); }) {
+      reflection_(parts.loop, parts.methods, parts.answers) {
   OfferAdminApi(parts.methods, admin_, backups_, member_changes_);
-  problem_timer_.Set(parts.loop.Now());
 }
 
 NodeStatusReport::Sources ClientServices::ReportSources(const Options& options) {
@@ -87,17 +80,19 @@ bool ClientServices::HasRequests() const {
          kv_api_.has_unserved();
 }
 
+void ClientServices::FillSnapshot(NodeSnapshot& snapshot) {
+  status_.Fill(snapshot.status);
+  snapshot.is_ready = kv_.IsReady();
+  snapshot.requests_in_flight = parts_.admission.requests();
+  snapshot.bytes_in_flight = parts_.admission.bytes();
+}
+
 void ClientServices::LogNodeProblems() {
   for (const std::string& problem : parts_.node.TakeProblems()) {
     // A faulty peer may cause many problems, each with a different text.
     if (!node_problems_.Note(problem, parts_.loop.Now())) continue;
     LOG_EVERY_T(ERROR, 1) << problem;
   }
-}
-
-void ClientServices::TrackProblems() {
-  status_.NoteProblems();
-  problem_timer_.Set(parts_.loop.Now() + kTrackProblemsEvery);
 }
 
 NodeProblems ClientServices::Problems() const {

@@ -11,6 +11,7 @@
 #include "rpc/api/standard/reflection_service.h"
 #include "rpc/common/recent_problems.h"
 #include "rpc/loop/background_threads.h"
+#include "rpc/monitoring/node_snapshot.h"
 #include "rpc/service/admin/admin_service.h"
 #include "rpc/service/admin/backup_service.h"
 #include "rpc/service/admin/member_changes.h"
@@ -61,6 +62,7 @@ class ClientServices {
   void Close();
   // Whether requests have arrived that have no response yet.
   bool HasRequests() const;
+  void FillSnapshot(NodeSnapshot& snapshot);
 
   KvService& kv() { return kv_; }
   MemberChanges& member_changes() { return member_changes_; }
@@ -69,7 +71,6 @@ class ClientServices {
   NodeStatusReport::Sources ReportSources(const Options& options);
   NodeProblems Problems() const;
   void LogNodeProblems();
-  void TrackProblems();
 
   const Parts parts_;
   const StatusSources status_sources_;
@@ -85,7 +86,6 @@ class ClientServices {
   HealthService health_;
   ReflectionService reflection_;
   RecentProblems node_problems_;
-  Timer problem_timer_;
 };
 
 }  // namespace decree::rpc

@@ -13,6 +13,7 @@
 #include "paxos/fs/posix_file_system.h"
 #include "rpc/common/grpc_process.h"
 #include "rpc/common/options/arguments.h"
+#include "rpc/server/bootstrap.h"
 #include "rpc/server/directory/data_directory.h"
 #include "rpc/server/directory/directory_backup.h"
 #include "rpc/server/directory/join.h"
@@ -32,10 +33,13 @@ namespace {
 // again, as after wrong options.
 constexpr int kNoMember = 3;
 
-// Returns the exit code. Wrong options do not become right by trying again, as a service manager does after others.
+// Wrong options do not become right by trying again, as a service manager does after others.
+int ExitCodeOf(const Status& status) { return absl::IsInvalidArgument(status) ? kWrongUsage : 1; }
+
+// Returns the exit code.
 int Fail(const Status& status) {
   std::cerr << "decreed: " << status.message() << '\n';
-  return absl::IsInvalidArgument(status) ? kWrongUsage : 1;
+  return ExitCodeOf(status);
 }
 
 // Of no effect where the directory is another user's, who has let a group in on purpose.
@@ -104,11 +108,11 @@ int PrintConfig(const CommandLine& line) {
 
 // The last line of a node's log is the reason of its end.
 int FailToServe(const ServerOptions& options, const Status& status) {
-  if (!options.log_file.directory.empty()) {
-    LOG(ERROR) << status.message();
-    google::FlushLogFiles(google::INFO);
-  }
-  return Fail(status);
+  const bool has_file = !options.log_file.directory.empty();
+  if (!has_file && options.log_format != "json") return Fail(status);
+  LOG(ERROR) << status.message();
+  google::FlushLogFiles(google::INFO);
+  return has_file ? Fail(status) : ExitCodeOf(status);
 }
 
 int Serve(const ServerOptions& options, ProcessSignals& signals) {
@@ -139,7 +143,8 @@ int Run(const std::vector<std::string>& arguments, const paxos::FeatureLevel& sp
   umask(S_IRWXG | S_IRWXO);
   const StatusOr<std::function<void()>> reopen_log = StartLogging(line.server);
   if (!reopen_log.ok()) return Fail(reopen_log.status());
-  const bool is_serving = line.action == CommandLine::Action::kRun;
+  const bool bootstraps = line.action == CommandLine::Action::kBootstrapAndRun;
+  const bool is_serving = line.action == CommandLine::Action::kRun || bootstraps;
   SetUpGrpc(/*logs_errors=*/is_serving && (line.server.client_tls.has_tls() || line.server.peer_tls.has_tls()));
   if (line.action == CommandLine::Action::kInit) return Init(line);
   if (line.action == CommandLine::Action::kJoin) return Join(line);
@@ -147,6 +152,9 @@ int Run(const std::vector<std::string>& arguments, const paxos::FeatureLevel& sp
   if (line.action == CommandLine::Action::kBackup) return Backup(line);
   if (line.action == CommandLine::Action::kRestore) return Restore(line);
   signals.OnServe(*reopen_log);
+  if (const Status ready = bootstraps ? Bootstrap(line.server, line.bootstrap) : OkStatus(); !ready.ok()) {
+    return FailToServe(line.server, ready);
+  }
   return Serve(line.server, signals);
 }
 

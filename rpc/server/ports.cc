@@ -75,12 +75,16 @@ Ports::Ports(EventLoop& loop, const ServerOptions& options, const Tls& tls, cons
       peer_answers_(loop, PeerService::kAnswerLimits),
       client_(loop, client_answers_, ClientPortOptions(options, *tls.client, files, self)),
       peer_(loop, peer_answers_, PeerPortOptions(options, *tls.peer, files, self)),
+      http_(loop, options, files.http, client_, *tls.client),
       check_timer_(loop.timers(), [this] { Check(); }),
-      memory_(options.MemoryMax(), MemoryActions()) {}
+      memory_(options.MemoryMax(), MemoryActions()) {
+  if (options.slow_request != Duration::zero()) client_.methods().LogRequestsSlowerThan(options.slow_request);
+}
 
 Status Ports::Bind() {
   RETURN_IF_ERROR(BindPort(client_, options_.listen_client));
   RETURN_IF_ERROR(BindPort(peer_, options_.listen_peer));
+  RETURN_IF_ERROR(http_.Bind());
   std::vector<std::string> exposed;
   for (const Port* const port : {&client_, &peer_}) {
     if (port->IsExposed()) exposed.push_back(port->address());
@@ -103,6 +107,7 @@ void Ports::Open(const Clock& clock, const paxos::Replica& replica) {
 void Ports::StopListening() {
   client_.StopListening();
   peer_.StopListening();
+  http_.Close();
   client_answers_.Close();
   peer_answers_.Close();
 }
@@ -111,6 +116,7 @@ void Ports::Check() {
   tls_.peer->Reload(peer_address_);
   // Only the peer port knows which CA must have signed the node's certificate.
   tls_.client->Reload(peer_address_, tls_.peer.get());
+  http_.ReloadCertificates();
   if (const std::optional<std::string> problem = MoveProblem()) {
     LOG_EVERY_T(WARNING, 600) << *problem;
   }
@@ -143,6 +149,19 @@ void Ports::FillStatus(v1::NodeStatusResponse& status) {
   status.set_client_calls_max(usage.calls_max);
   status.set_client_streams(usage.streams);
   status.set_client_streams_max(usage.streams_max);
+}
+
+void Ports::FillSnapshot(NodeSnapshot& snapshot) {
+  for (const auto& [path, entry] : client_.methods().entries()) {
+    const Method& method = entry.method;
+    snapshot.methods[std::string(method.label())] = {.writes = method.access == Access::kWrite,
+                                                     .counts = method.metrics->counts()};
+  }
+  snapshot.rejected_calls = client_.rejected_calls();
+  for (const auto& [port, tls] : {std::pair("client", tls_.client.get()), std::pair("peer", tls_.peer.get())}) {
+    if (tls->cert_expiry() != 0) snapshot.certificates.push_back({port, "cert", tls->cert_expiry()});
+    if (tls->authority_expiry() != 0) snapshot.certificates.push_back({port, "ca", tls->authority_expiry()});
+  }
 }
 
 std::optional<std::string> Ports::MoveProblem() const {

@@ -1,5 +1,6 @@
 #pragma once
-// A node's client port and peer port, with their limits, their certificates and the memory guard that protects both.
+// A node's client port and peer port, with HTTP, their limits, their certificates and the memory guard that protects
+// both.
 //
 // Not thread-safe.
 
@@ -7,9 +8,12 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "paxos/core/replica.h"
 #include "rpc/common/recent_problems.h"
+#include "rpc/monitoring/node_snapshot.h"
+#include "rpc/server/http_ports.h"
 #include "rpc/server/server_options.h"
 #include "rpc/service/admin/node_problem.h"
 #include "rpc/transport/file_limit.h"
@@ -37,6 +41,8 @@ class Ports {
   Status Bind();
   // Begins to accept connections. Both references must outlive this object's timers and threads.
   void Open(const Clock& clock, const paxos::Replica& replica);
+  // `handler` must work until `StopListening`.
+  void ServeHttp(HttpHandler handler) { http_.Open(std::move(handler)); }
   // Stops accepting connections, and rejects everything that waits for buffer space.
   void StopListening();
 
@@ -47,6 +53,7 @@ class Ports {
   Budget& peer_answers() { return peer_answers_; }
 
   void FillStatus(v1::NodeStatusResponse& status);
+  void FillSnapshot(NodeSnapshot& snapshot);
   void ReportProblems(NodeProblems& problems) const;
 
  private:
@@ -64,6 +71,7 @@ class Ports {
   Budget peer_answers_;
   Port client_;
   Port peer_;
+  HttpPorts http_;
   Timer check_timer_;
   mutable std::mutex memory_mutex_;
   RecentProblems memory_problems_;  // guarded by `memory_mutex_`

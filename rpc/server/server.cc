@@ -30,6 +30,8 @@ constexpr Duration kDrainMax = Milliseconds(800);
 constexpr Duration kLookEvery = Milliseconds(5);
 constexpr Duration kShutdownMax = Milliseconds(200);
 constexpr Duration kCloseMax = Milliseconds(700);
+// The status page waits this long for other nodes, and a shutdown for the page.
+constexpr Duration kReportWithinMax = Seconds(2);
 
 // The limits on writes forwarded by all other nodes, with room for one more command from each. Half a node's part more
 // makes sure that each of them may take its own (SharedPool).
@@ -76,7 +78,8 @@ StatusOr<std::unique_ptr<Server>> Server::Start(const ServerOptions& options, co
                                             std::max<size_t>(members.members.size() - 1, 2)));
   RETURN_IF_ERROR(server->ports_.Bind());
   RETURN_IF_ERROR(server->StartNode(on_progress));
-  server->OpenServices();
+  server->MakeServices();
+  server->OpenPorts();
   LOG(INFO) << "n" << identity.node << " of cluster '" << identity.cluster
             << "' serves: clients=" << server->ports_.client().address() << " peers=" << server->ports_.peer().address()
             << " chosen_index=" << server->node_->replica().chosen_index() << " version=" << options.core.speaks.version
@@ -118,7 +121,7 @@ Status Server::StartNode(const OnProgress& on_progress) {
   return OkStatus();
 }
 
-void Server::OpenServices() {
+void Server::MakeServices() {
   const paxos::LogIdentity& identity = storage_->log->identity();
   maintenance_.emplace(loop_, options_, *storage_, *node_);
   auto_compaction_.emplace(loop_, *node_, *storage_->machine, options_.history);
@@ -126,6 +129,7 @@ void Server::OpenServices() {
     status.set_disk_free_bytes(maintenance_->free_bytes());
     status.set_peers_connected(peers_.connected());
     ports_.FillStatus(status);
+    status.mutable_warnings()->Add(monitor_->warnings().begin(), monitor_->warnings().end());
   };
   const auto list_problems = [this] {
     NodeProblems problems;
@@ -149,8 +153,24 @@ void Server::OpenServices() {
                                             .uses_lease = options_.core.uses_lease,
                                             .must_jump = RestoreJump::IsRequiredBy(identity.founding)},
                     ClientServices::StatusSources{.fill = fill_status, .problems = list_problems});
+  const PeerLinkOptions links = LinkOptions(options_, *tls_.peer);
+  monitor_.emplace(
+      NodeMonitor::Parts{
+          .loop = loop_, .clock = clock_, .node = *node_, .peers = peers_, .peer_methods = ports_.peer().methods()},
+      Site::Options{.backup_marker = options_.backup_marker,
+                    .peer_credentials = links.credentials,
+                    .peer_timeout = std::min(links.patience, kReportWithinMax)},
+      [this](NodeSnapshot& snapshot) {
+        ports_.FillSnapshot(snapshot);
+        services_->FillSnapshot(snapshot);
+      });
+}
+
+void Server::OpenPorts() {
   peers_.Open(ports_.peer().methods(), *node_, [this](const ForwardedCall& call) { services_->OnForwarded(call); });
   ports_.Open(clock_, node_->replica());
+  monitor_->Publish();
+  ports_.ServeHttp(monitor_->handler());
   CheckExit();
 }
 
@@ -197,9 +217,11 @@ void Server::Step(Time until) {
   services_->AfterTurn();
   if (events == 0 && has_idle_work) node_->OnIdle();
   HandOutWork();
+  const Duration working_time = loop_.Now() - loop_.woke_at();
+  monitor_->AfterIteration(working_time);
   // Where nothing that is measured by itself was slow.
   SlowWork& slow_work = node_->slow_work();
-  if (slow_work.count() == slow_before) slow_work.Note("handling requests", loop_.Now() - loop_.woke_at());
+  if (slow_work.count() == slow_before) slow_work.Note("handling requests", working_time);
 }
 
 void Server::HandOutWork() {
@@ -216,6 +238,7 @@ void Server::HandOutLogWork() {
 
 void Server::Drain() {
   services_->ReportShutdown();
+  monitor_->ReportShutdown();
   maintenance_->Close();
   // Requests wait here until the next leader is known, and are then forwarded.
   const bool led = node_->TransferLeadership() == paxos::TransferResult::kBegun;

@@ -15,6 +15,7 @@
 #include "rpc/loop/event_loop.h"
 #include "rpc/peer/peer_network.h"
 #include "rpc/server/client_services.h"
+#include "rpc/server/node_monitor.h"
 #include "rpc/server/ports.h"
 #include "rpc/server/server_options.h"
 #include "rpc/server/storage.h"
@@ -41,7 +42,8 @@ class Server {
          const paxos::Member& self, size_t others);
 
   Status StartNode(const OnProgress& on_progress);
-  void OpenServices();
+  void MakeServices();
+  void OpenPorts();
   // Stops the node if the cluster has rejected it.
   void CheckExit();
   // One turn: waits for events, `until` at most, and handles all that follows from them.
@@ -72,6 +74,7 @@ class Server {
   std::optional<StorageMaintenance> maintenance_;
   std::optional<AutoCompaction> auto_compaction_;
   std::optional<ClientServices> services_;
+  std::optional<NodeMonitor> monitor_;
 
   std::jthread client_shutdown_;  // waits in gRPC's shutdown while the loop serves the last calls
   bool is_stopping_ = false;

@@ -58,8 +58,14 @@ void AddIdentityOptions(LayeredOptions& all, ServerOptions& options) {
   all.Add("listen-peer", options.listen_peer,
           "Address to listen on for other nodes; default: this member's peer address")
       ->check(Address());
+  all.Add("listen-http", options.listen_http,
+          "Also serve metrics, probes and the status page at this address, in clear text and without authentication")
+      ->check(Address());
   all.BeginGroup("TLS options");
   AddNodeTlsFlags(all, options.client_tls, options.peer_tls);
+  all.AddSwitch("prefer-grpc", options.prefers_grpc,
+                "Treat a TLS client that offers both h2 and http/1.1 as gRPC, as some proxies need. Browsers then need "
+                "--listen-http");
   all.BeginGroup(kCommandTlsOptions);
   AddClientTlsFlags(all, options.command_tls);
 }
@@ -147,6 +153,9 @@ void AddStorageOptions(LayeredOptions& all, ServerOptions& options) {
   all.AddDuration("scrub-every", options.scrub_every,
                   "Interval of the scrub, which slowly rereads all files to detect corruption", Seconds(1),
                   std::chrono::hours(365 * 24));
+  all.Add("backup-marker", options.backup_marker,
+          "A file that is touched after each good backup. Its time is exported as a metric")
+      ->type_name("FILE");
   all.BeginGroup("Cache options");
   all.AddBytes("key-index", options.memory.key_index_bytes,
                "Memory for the key index. One MiB holds 25,000 keys of 24 bytes; a put of a key outside the index "
@@ -165,6 +174,10 @@ void AddLoggingOptions(LayeredOptions& all, ServerOptions& options) {
   all.BeginGroup("Logging options");
   all.Add("log-level", options.log_level, "Minimum severity of logged messages")
       ->check(OneOf({"info", "warning", "error"}));
+  all.Add("log-format", options.log_format, "Format of logged messages")->check(OneOf({"text", "json"}));
+  all.AddDuration("slow-request", options.slow_request,
+                  "Log requests that take at least this long, at most one per second; 0 logs none", Duration::zero(),
+                  std::chrono::hours(1));
   all.Add("log-verbosity", options.log_verbosity,
           "Debug logging: 0 is off, 1 logs every ballot event, 2 also logs every message")
       ->check(Between(0, 2));
@@ -177,6 +190,30 @@ void AddLoggingOptions(LayeredOptions& all, ServerOptions& options) {
   all.Add("log-files", options.log_file.files_max,
           "Number of files to keep in the log directory, including decreed.log")
       ->check(Between(1, 1000));
+}
+
+void AddBootstrapOptions(LayeredOptions& all, BootstrapOptions& options) {
+  all.BeginGroup("Bootstrap options");
+  all.Add("members", options.members, "For `run`: all members as ID=PEERHOST:PORT,CLIENTHOST:PORT, separated by spaces")
+      ->type_name("LIST");
+  all.Add("self", options.self, "For `run`: this node's peer address, as --members has it")->check(Address());
+  all.AddSwitch("rejoin", options.rejoins,
+                "For `run`: if the data directory is empty and the cluster has begun, join it under a new id. With "
+                "off, exit with instructions");
+}
+
+void AddRun(CLI::App& app) {
+  CLI::App* const run =
+      app.add_subcommand("run", "Format the data directory if it is empty, then serve; for containers");
+  run->fallthrough();
+  run->formatter(std::make_shared<HelpFormat>(HelpFormat::Inherit::kAllOptions));
+  run->footer(
+      "Requires --data, --cluster, --members and --self. A node with an empty directory asks the other members first.\n"
+      "It founds the cluster only if a majority has not begun it. If the cluster has begun, the node joins under a\n"
+      "new id, and replaces the member that had its address.\n\n"
+      "Example:\n"
+      "  decreed run --data /var/lib/decree --cluster prod --self a:7101 \\\n"
+      "    --members '1=a:7101,a:7001 2=b:7101,b:7001 3=c:7101,c:7001'");
 }
 
 // The options of version 0.1.0.
@@ -309,6 +346,8 @@ CLI::App* AddRebuild(CLI::App& app, std::vector<std::string>& endpoints) {
   return rebuild;
 }
 
+}  // namespace
+
 StatusOr<paxos::Member> ParseMember(const std::string& text) {
   const auto wrong = [&text](const std::string& why) {
     return absl::InvalidArgumentError(
@@ -336,6 +375,8 @@ StatusOr<paxos::Member> ParseMember(const std::string& text) {
   return member;
 }
 
+namespace {
+
 // Each names one port of one node.
 Status CheckAddressesDiffer(const std::vector<paxos::Member>& members) {
   std::map<std::string, paxos::NodeId> owners;
@@ -349,6 +390,19 @@ Status CheckAddressesDiffer(const std::vector<paxos::Member>& members) {
     }
   }
   return OkStatus();
+}
+
+CommandLine::Action ActionOf(const CLI::App& app) {
+  using Action = CommandLine::Action;
+  for (const auto& [name, action] : {std::pair("init", Action::kInit),
+                                     {"join", Action::kJoin},
+                                     {"rebuild", Action::kRebuild},
+                                     {"backup", Action::kBackup},
+                                     {"restore", Action::kRestore},
+                                     {"run", Action::kBootstrapAndRun}}) {
+    if (app.got_subcommand(name)) return action;
+  }
+  return Action::kRun;
 }
 
 }  // namespace
@@ -462,11 +516,13 @@ CommandLine ParseCommandLine(const std::vector<std::string>& arguments, std::ost
   AddLimitOptions(all, line.server);
   AddStorageOptions(all, line.server);
   AddLoggingOptions(all, line.server);
+  AddBootstrapOptions(all, line.bootstrap);
   AddServe(app);
+  AddRun(app);
   const CLI::App* const init = AddInit(app, line.init);
-  const CLI::App* const join = AddJoin(app, line.join);
-  const CLI::App* const rebuild = AddRebuild(app, line.endpoints);
-  const CLI::App* const backup = AddBackup(app, line.file);
+  AddJoin(app, line.join);
+  AddRebuild(app, line.endpoints);
+  AddBackup(app, line.file);
   const CLI::App* const restore = AddRestore(app, line.init, line.file);
   AddDeprecatedOptions(all, app);
 
@@ -478,11 +534,12 @@ CommandLine ParseCommandLine(const std::vector<std::string>& arguments, std::ost
     line.exit_code = all.Refuse(why, err);
     return line;
   };
-  if (!app.got_subcommand("serve")) line.server.store_bytes_max = 0;  // Only a running node has a quota.
+  const bool serves = app.got_subcommand("serve") || app.got_subcommand("run");
+  if (!serves) line.server.store_bytes_max = 0;  // Only a running node has a quota.
   if (const Status status = line.server.Validate(); !status.ok()) return refuse(std::string(status.message()));
   const ServerOptions& server = line.server;
   const bool has_tls = server.client_tls.has_tls() || server.peer_tls.has_tls();
-  if (app.got_subcommand("serve") && !print_config && !server.command_tls.cert.empty() && !has_tls) {
+  if (serves && !print_config && !server.command_tls.cert.empty() && !has_tls) {
     return refuse("--cert is only for join and rebuild; to serve with TLS, give --client-cert and --peer-cert");
   }
   all.WarnOfMissingUnits(err);
@@ -499,13 +556,7 @@ CommandLine ParseCommandLine(const std::vector<std::string>& arguments, std::ost
   if (is_founding) {
     if (const Status status = line.init.Check(line.server); !status.ok()) return refuse(std::string(status.message()));
   }
-  using Action = CommandLine::Action;
-  line.action = init->parsed()      ? Action::kInit
-                : join->parsed()    ? Action::kJoin
-                : rebuild->parsed() ? Action::kRebuild
-                : backup->parsed()  ? Action::kBackup
-                : restore->parsed() ? Action::kRestore
-                                    : Action::kRun;
+  line.action = ActionOf(app);
   return line;
 }
 

@@ -37,6 +37,8 @@ struct ServerOptions {
   // If empty, the addresses in the replicated configuration are used.
   std::string listen_client;
   std::string listen_peer;
+  std::string listen_http;  // empty: none
+  bool prefers_grpc = false;
   TlsSettings client_tls;
   TlsSettings peer_tls;
   TlsOptions command_tls;  // with which `join` and `rebuild` connect to the cluster
@@ -59,7 +61,10 @@ struct ServerOptions {
   size_t memory_bytes_max = 512 << 20;
 
   std::string log_level = "info";
+  std::string log_format = "text";
   int log_verbosity = 0;
+  Duration slow_request = Seconds(1);  // 0: none is logged
+  std::string backup_marker;
   LogFileOptions log_file;
 
   // Refuses combinations of values that are valid only by themselves.
@@ -75,6 +80,9 @@ struct ServerOptions {
   // The core's defaults, except for those that follow from the limits on keys and values.
   static paxos::Options CoreDefaults();
 };
+
+// Parses ID=PEERHOST:PORT,CLIENTHOST:PORT.
+StatusOr<paxos::Member> ParseMember(const std::string& text);
 
 struct InitOptions {
   std::vector<std::string> members;  // ID=PEERHOST:PORT,CLIENTHOST:PORT
@@ -98,13 +106,21 @@ struct JoinOptions {
   bool waits = false;
 };
 
+// How `decreed run` formats an empty directory.
+struct BootstrapOptions {
+  std::string members;  // as in InitOptions, separated by spaces
+  std::string self;     // this node's peer address among them
+  bool rejoins = true;
+};
+
 struct CommandLine {
-  enum class Action { kRun, kInit, kJoin, kRebuild, kBackup, kRestore, kPrintConfig, kExit };
+  enum class Action { kRun, kBootstrapAndRun, kInit, kJoin, kRebuild, kBackup, kRestore, kPrintConfig, kExit };
   Action action = Action::kExit;
   int exit_code = 0;
   ServerOptions server;
   InitOptions init;
   JoinOptions join;
+  BootstrapOptions bootstrap;
   std::vector<std::string> endpoints;  // for kRebuild
   std::string file;                    // for kBackup and kRestore
   std::string config;                  // for kPrintConfig

@@ -21,6 +21,15 @@ struct CallerIdentity {
   bool requires_leader = false;  // the metadata `hasleader` is "true"
 };
 
+// Where a request spent its time, for the metrics and the log of slow requests.
+struct RequestTrace {
+  Time arrived;
+  Time admitted = kTimeNever;
+  // When a write left the queue to be proposed or forwarded, or when the state was fresh enough for a read.
+  Time dispatched = kTimeNever;
+  std::optional<v1::ReadMode> read;  // set for reads
+};
+
 // Whoever waits for the answer to a request, of any method.
 class Requester {
  public:
@@ -42,6 +51,7 @@ class Call : public Requester {
  public:
   Request& request() { return request_; }
   Response& response() { return response_; }
+  RequestTrace& trace() { return trace_; }
 
   // How long the caller will wait for the answer; its method's default if it did not say.
   virtual Duration TimeLeft() const = 0;
@@ -75,6 +85,7 @@ class Call : public Requester {
 
   Request request_;
   Response response_;
+  RequestTrace trace_;
   std::shared_ptr<Budget::Holder> taker_;
 
  private:

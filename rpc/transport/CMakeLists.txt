@@ -6,8 +6,11 @@ add_library(decree_rpc_transport STATIC
   file_limit.cc
   listener.cc
   memory_guard.cc
+  method_metrics.cc
   port.cc
   port_tls.cc
+  protocol.cc
+  protocol_router.cc
   request_bytes.cc
   server_call.cc
   shared_queue.cc
@@ -17,4 +20,12 @@ add_library(decree_rpc_transport STATIC
 add_library(decree::rpc_transport ALIAS decree_rpc_transport)
 target_link_libraries(decree_rpc_transport
   PUBLIC decree::rpc_limits decree::rpc_loop decree::x509
-  PRIVATE decree::host_port absl::time)
+  PRIVATE decree::host_port absl::time OpenSSL::SSL)
+
+# The only file that includes Boost, which is slow to compile.
+add_library(decree_http_server STATIC http_server.cc)
+add_library(decree::http_server ALIAS decree_http_server)
+target_include_directories(decree_http_server SYSTEM PRIVATE ${BEAST_INCLUDE_DIR})
+target_link_libraries(decree_http_server PRIVATE decree::paxos_base OpenSSL::SSL Threads::Threads)
+target_compile_options(decree_http_server PRIVATE ${decree_cold_code}
+  $<$<AND:$<CXX_COMPILER_ID:GNU>,$<STREQUAL:${DECREE_SANITIZE},thread>>:-Wno-tsan>)  # Asio uses fences

@@ -43,9 +43,13 @@ void Calls::OnArrived(std::unique_ptr<ServerCall> call) {
   Await();
   call->SetConnection(callers_.Find(call->caller()));
   const Status let_in = callers_.LetIn(*call->connection(), loop_.RoughlyNow());
-  if (!let_in.ok()) return Refusal::Tell(std::move(call), AskAnother(std::string(let_in.message())));
+  if (!let_in.ok()) {
+    ++rejected_;
+    return Refusal::Tell(std::move(call), AskAnother(std::string(let_in.message())));
+  }
   const Methods::Entry* const entry = methods_.Find(call->path());
   if (entry == nullptr) {
+    if (!unavailable_.empty()) return Refusal::Tell(std::move(call), AskAnother(unavailable_));
     const std::string why = StrCat(Printable(call->path(), kMethodBytesMax), " is not known here; ", purpose_);
     return Refusal::Tell(std::move(call), NotExecuted(absl::StatusCode::kUnimplemented, why));
   }

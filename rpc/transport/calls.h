@@ -19,13 +19,16 @@ namespace decree::rpc {
 
 class Calls {
  public:
-  // `loop` and `callers` must outlive all calls. `purpose` says what the port is for.
-  Calls(EventLoop& loop, Callers& callers, std::string purpose)
-      : loop_(loop), callers_(callers), purpose_(std::move(purpose)) {}
+  // `loop` and `callers` must outlive all calls. `purpose` says what the port is for. See `Port::Options` for
+  // `unavailable`.
+  Calls(EventLoop& loop, Callers& callers, std::string purpose, std::string unavailable)
+      : loop_(loop), callers_(callers), purpose_(std::move(purpose)), unavailable_(std::move(unavailable)) {}
 
   // The service to register with gRPC's server.
   grpc::AsyncGenericService& service() { return service_; }
   Methods& methods() { return methods_; }
+  // The number of calls that were rejected before their method was known.
+  uint64_t rejected() const { return rejected_; }
   // Begins to receive calls.
   void Open();
 
@@ -36,9 +39,11 @@ class Calls {
   EventLoop& loop_;
   Callers& callers_;
   const std::string purpose_;
+  const std::string unavailable_;
   const ServerCall::Receive receive_ = [this](std::unique_ptr<ServerCall> call) { OnArrived(std::move(call)); };
   grpc::AsyncGenericService service_;
   Methods methods_;
+  uint64_t rejected_ = 0;
 };
 
 }  // namespace decree::rpc

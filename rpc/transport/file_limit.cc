@@ -17,6 +17,9 @@ constexpr uint64_t kOthers = 160;
 // The least that LevelDB needs.
 constexpr uint64_t kStoreLeast = 74;
 constexpr uint64_t kClientsLeast = 32;
+// HTTP gets what the clients leave. Its minimum is part of `kOthers`.
+constexpr uint64_t kHttpLeast = 24;
+constexpr uint64_t kHttpMax = 256;
 
 }  // namespace
 
@@ -41,6 +44,8 @@ StatusOr<FileShares> ShareFiles(uint64_t limit, int store_wanted, size_t clients
   const uint64_t free = limit - least;
   shares.store = static_cast<int>(std::min(store, kStoreLeast + free / 2));
   shares.clients = std::min<uint64_t>(clients_wanted, limit - fixed - static_cast<uint64_t>(shares.store));
+  const uint64_t left = limit - fixed - static_cast<uint64_t>(shares.store) - shares.clients;
+  shares.http = std::min(kHttpLeast + left, kHttpMax);
   return shares;
 }
 

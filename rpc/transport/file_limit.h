@@ -18,6 +18,7 @@ struct FileShares {
   int store = 0;       // LevelDB's files
   size_t peers = 0;    // connections from other nodes; this node opens as many to them
   size_t clients = 0;  // connections from clients
+  size_t http = 0;     // HTTP connections, and new connections whose protocol is not known yet
 };
 
 // Divides the limit, giving as many files and connections as the options ask for where that is possible. An error names

@@ -161,15 +161,28 @@ void Listener::Close() {
 // ---- On the thread ----
 
 void Listener::Main() {
-  std::vector<pollfd> waits{{.fd = wake_, .events = POLLIN, .revents = 0}};
-  for (const int socket : sockets_) waits.push_back({.fd = socket, .events = POLLIN, .revents = 0});
   bool can_accept = true;
   do {
-    // `Close` ends the wait.
-    poll(waits.data(), can_accept ? waits.size() : 1, can_accept ? -1 : kNapMs);
+    Wait(can_accept);
     can_accept = true;
-    for (size_t i = 1; i < waits.size(); ++i) can_accept = Accept(waits[i].fd) && can_accept;
+    for (const int socket : sockets_) can_accept = Accept(socket) && can_accept;
   } while (HandOver());
+  if (router_.has_value()) router_->CloseWaiting();
+}
+
+void Listener::Wait(bool can_accept) {
+  // `Close` ends the wait.
+  std::vector<pollfd> waits{{.fd = wake_, .events = POLLIN, .revents = 0}};
+  if (can_accept) {
+    for (const int socket : sockets_) waits.push_back({.fd = socket, .events = POLLIN, .revents = 0});
+  }
+  const size_t own = waits.size();
+  const bool is_routing = router_.has_value() && router_->has_waiting();
+  if (is_routing) router_->AppendWaits(waits);
+  poll(waits.data(), waits.size(), can_accept && !is_routing ? -1 : kNapMs);
+  if (!is_routing) return;
+  const std::lock_guard lock(mutex_);
+  router_->OnPolled(std::span(waits).subspan(own), loop_.Now(), callers_);
 }
 
 bool Listener::Accept(int socket) {
@@ -196,8 +209,8 @@ void Listener::Take(int listener_fd, int fd, const sockaddr_storage& from) {
   const Time now = loop_.Now();
   if (rates_.Admit(client, now)) {
     SetOn(fd, IPPROTO_TCP, TCP_NODELAY);
-    callers_.push_back({.fd = fd, .address = std::move(address), .listener_fd = listener_fd});
-    return;
+    Caller caller{.fd = fd, .address = std::move(address), .listener_fd = listener_fd};
+    return router_.has_value() ? router_->Add(std::move(caller), now, callers_) : callers_.push_back(std::move(caller));
   }
   close(fd);
   if (now - told_too_often_ < kTellTooOftenEvery) return;

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <functional>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
@@ -20,16 +21,13 @@
 #include "paxos/base/status.h"
 #include "rpc/limits/rate_limiter.h"
 #include "rpc/loop/event_loop.h"
+#include "rpc/transport/protocol_router.h"
 
 namespace decree::rpc {
 
 class Listener final : private Event {
  public:
-  struct Caller {
-    int fd;               // closed by whoever takes the caller
-    std::string address;  // as gRPC names it: ipv4:1.2.3.4:5
-    int listener_fd;      // the socket that accepted it
-  };
+  using Caller = NewConnection;
   struct Actions {
     std::function<void(const Caller&)> on_caller;
     // This client connects too often, and its connections are closed. Called about once a second while that lasts.
@@ -53,6 +51,8 @@ class Listener final : private Event {
   bool IsLoopback() const;
   // Makes the kernel hold each new connection back until its first bytes arrive, or for about this long.
   void AwaitFirstBytes(Duration limit);
+  // From `Open` on, only gRPC connections reach the loop; the listener's thread passes the others to an HTTP server.
+  void RouteByProtocol(ProtocolRouter::Options options) { router_.emplace(std::move(options)); }
   // Begins to accept connections.
   void Open(Actions actions);
   // Stops accepting, and lets the address go. The loop must still see the listener's last event.
@@ -61,6 +61,8 @@ class Listener final : private Event {
  private:
   void CloseSockets();
   void Main();
+  // Waits for new connections, if they can be accepted, and for the first bytes of those that the router holds.
+  void Wait(bool can_accept);
   // Accepts the connections that wait at the socket. False if none can be accepted at the moment.
   bool Accept(int socket);
   // Keeps a new connection for the loop, or turns it away.
@@ -75,6 +77,7 @@ class Listener final : private Event {
   int wake_ = -1;
   uint16_t port_ = 0;
   Actions actions_;
+  std::optional<ProtocolRouter> router_;
 
   std::mutex mutex_;
   std::condition_variable taken_;

@@ -12,6 +12,8 @@
 
 namespace decree::rpc {
 
+class MethodMetrics;
+
 // The highest right that a call of the method can need.
 enum class Access { kPublic, kRead, kWrite, kAdmin, kPeer };
 
@@ -45,6 +47,7 @@ struct Method {
   // Set by `Methods::Add`.
   const google::protobuf::Descriptor* request_type = nullptr;
   const google::protobuf::Descriptor* response_type = nullptr;
+  MethodMetrics* metrics = nullptr;
 
   // "decree.v1.KV"
   std::string_view service() const { return label().substr(0, label().find('/')); }

@@ -1,6 +1,7 @@
 #pragma once
 // The method table of a port: each method's properties, and the code that receives its calls.
 
+#include <list>
 #include <set>
 #include <string>
 #include <unordered_map>
@@ -9,6 +10,7 @@
 #include <glog/logging.h>
 
 #include "rpc/transport/method.h"
+#include "rpc/transport/method_metrics.h"
 #include "rpc/transport/server_call.h"
 
 namespace decree::rpc {
@@ -20,11 +22,16 @@ class Methods {
     ServerCall::Receive receive;
   };
 
+  // Logs requests that take at least this long, for the methods that are added from now on.
+  void LogRequestsSlowerThan(Duration threshold) { slow_after_ = threshold; }
   // Whatever `receive` refers to must outlive all calls.
   template <typename Request, typename Response>
   void Add(Method method, ServerCall::Receive receive) {
     method.request_type = Request::descriptor();
     method.response_type = Response::descriptor();
+    // A method without a time limit is meant to take long.
+    const bool may_be_slow = method.default_timeout == Duration::max();
+    method.metrics = &metrics_.emplace_back(std::string(method.label()), may_be_slow ? Duration::max() : slow_after_);
     const std::string path = method.path;
     CHECK(entries_.try_emplace(path, Entry{std::move(method), std::move(receive)}).second) << path << " is added twice";
   }
@@ -33,6 +40,8 @@ class Methods {
     const auto found = entries_.find(path);
     return found == entries_.end() ? nullptr : &found->second;
   }
+  // By path.
+  const std::unordered_map<std::string, Entry>& entries() const { return entries_; }
   // The full names of the services that the methods belong to.
   std::set<std::string> Services() const {
     std::set<std::string> services;
@@ -41,6 +50,8 @@ class Methods {
   }
 
  private:
+  Duration slow_after_ = Duration::max();
+  std::list<MethodMetrics> metrics_;
   std::unordered_map<std::string, Entry> entries_;
 };
 

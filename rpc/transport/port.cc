@@ -60,7 +60,7 @@ Port::Port(EventLoop& loop, Budget& answers, Options options)
            .on_flood = [this](const std::string& client) { rates_.Charge(client, kFloodCost, loop_.RoughlyNow()); },
            .drop_unread = [this] { connections_.Reset(Connections::Which::kUnread, loop_.RoughlyNow()); },
            .note = [this](const std::string& problem) { Note(StrCat(options_.address, ": ", problem)); }}),
-      calls_(loop, callers_, options_.purpose) {}
+      calls_(loop, callers_, options_.purpose, options_.unavailable) {}
 
 Port::~Port() {
   if (own_queue_ == nullptr) return;

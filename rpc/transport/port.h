@@ -44,6 +44,8 @@ class Port {
     // Null if the port has no TLS.
     std::shared_ptr<grpc::ServerCredentials> tls = nullptr;
     bool accepts_clear_text = true;
+    // If set, calls of unknown methods fail with this text, and are sent to another node.
+    std::string unavailable = {};
   };
 
   // `answers` provides room for the answers to unary calls. It must outlive all calls, and so must this object.
@@ -57,6 +59,8 @@ class Port {
   Status Serve();
   // The methods that this port serves. Add them before `Open`.
   Methods& methods() { return calls_.methods(); }
+  // Shares the port with an HTTP server. Call it before `Open`.
+  void RouteByProtocol(ProtocolRouter::Options options) { listener_.RouteByProtocol(std::move(options)); }
   // Begins to accept connections.
   void Open();
   // Stops accepting connections. The open ones are served on.
@@ -89,6 +93,7 @@ class Port {
   };
   // The numbers of connections and calls, and their limits.
   Usage CountUsage();
+  uint64_t rejected_calls() const { return calls_.rejected(); }
   // The port's current problems, for the operator.
   std::vector<std::string> Problems() const { return problems_.Recent(loop_.Now()); }
 

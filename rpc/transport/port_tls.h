@@ -25,6 +25,14 @@ namespace decree::rpc {
 class PortTls {
  public:
   enum class Kind { kClient, kPeer };
+  // The files as PEM text.
+  struct Contents {
+    std::string cert;
+    std::string key;
+    std::string authorities;
+
+    bool operator==(const Contents&) const = default;
+  };
 
   // Loads the files, if the settings name any. An error names the option and the file.
   static StatusOr<std::unique_ptr<PortTls>> Open(Kind kind, const TlsSettings& settings);
@@ -38,6 +46,11 @@ class PortTls {
   // For dialling peers; null for clear text.
   const std::shared_ptr<grpc::ChannelCredentials>& channel_credentials() const { return channel_credentials_; }
 
+  // The files in use, and when their certificates expire. Empty and 0 for files that the port does not have.
+  const Contents& contents() const { return current_; }
+  std::time_t cert_expiry() const { return cert_expiry_; }
+  std::time_t authority_expiry() const { return authority_expiry_; }
+
   // Takes over changed files if they are good, and logs new problems. Open connections are not affected. `address` is
   // the one that a peer certificate must name.
   // If `stricter` uses the same certificate file, a new certificate is taken over only after that port has taken it.
@@ -46,14 +59,6 @@ class PortTls {
   const std::vector<std::string>& problems() const { return problems_; }
 
  private:
-  struct Contents {
-    std::string cert;
-    std::string key;
-    std::string authorities;
-
-    bool operator==(const Contents&) const = default;
-  };
-
   PortTls(Kind kind, TlsSettings settings);
 
   // "--client-cert", for example.

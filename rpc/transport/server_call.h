@@ -57,6 +57,7 @@ class ServerCall {
   const Method& method() const { return *method_; }
   // How long the caller will wait for the answer; the method's default if it did not say.
   Duration TimeLeft() const { return TimeLeftOr(method_->default_timeout); }
+  Time Now() const { return loop_.Now(); }
   // The caller's deadline; kTimeNever if it has none.
   Time Deadline() const;
   // The connection by which the call has come, once it was set.

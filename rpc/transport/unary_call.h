@@ -22,6 +22,7 @@ class UnaryCall : public Call<Request, Response>, public UnaryReading {
       : UnaryReading(std::move(wire), admission), serve_(serve) {
     const std::shared_ptr<Callers::Connection>& connection = this->wire().connection();
     this->taker_ = {connection, &connection->answers()};
+    this->trace_.arrived = this->wire().Now();
   }
 
   bool IsGone() const override { return wire().is_ending(); }
@@ -30,12 +31,12 @@ class UnaryCall : public Call<Request, Response>, public UnaryReading {
   CallerIdentity Identity() const override { return wire().Identity(); }
   Duration TimeLeft() const override { return wire().TimeLeft(); }
   void Finish() override {
-    Leave(this->response_.ByteSizeLong());
+    Leave(this->response_.ByteSizeLong(), nullptr);
     wire().WriteAndEnd(this->response_);
     Response().Swap(&this->response_);  // Its contents were copied out.
   }
   void Fail(const Failure& failure) override {
-    Leave(failure.text.size());
+    Leave(failure.text.size(), &failure);
     wire().Fail(failure);
   }
 
@@ -45,13 +46,15 @@ class UnaryCall : public Call<Request, Response>, public UnaryReading {
 
   void OnRequest(Admission::Place place) override {
     this->Enter(std::move(place));
+    this->trace_.admitted = wire().Now();
     if (!wire().TakeRequest(this->request_)) return Fail(wire().Unreadable());
     serve_(std::static_pointer_cast<UnaryCall>(this->shared_from_this()));
   }
   void Refuse(const Failure& failure) override { Fail(failure); }
 
   // Sends the answer, if anybody still waits for it. The answer holds its room until the call is gone.
-  void Leave(size_t bytes) {
+  void Leave(size_t bytes, const Failure* failure) {
+    wire().method().metrics->Record(this->trace_, *this, failure, wire().Now());
     this->LeavePlace();
     this->Hold(this->TakeRoom(wire().is_ending() ? 0 : kCallBytes + bytes));
   }

@@ -95,9 +95,15 @@ function(add_script NAME LABEL)
   # The cost makes ctest start them first, because they take the longest.
   set_tests_properties(cluster/${NAME} PROPERTIES LABELS ${LABEL} TIMEOUT 600 COST 100 SKIP_RETURN_CODE 77 ${ARGN})
 endfunction()
-foreach(name backup bench build_jobs command_line completion data_directory dependencies deploy examples full_disk members
-             moved_names tls wall_clock)
+foreach(name backup bench build_jobs command_line completion data_directory dependencies deploy examples full_disk
+             inventory members moved_names tls wall_clock)
   add_script(${name} cluster)
+endforeach()
+foreach(test bootstrap/Bootstrap http/Metrics http/Probes http/Process http/Server)
+  string(REPLACE / "_test.py;" command ${test})
+  add_test(NAME cluster/${test} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/scripts/${command})
+  set_tests_properties(cluster/${test} PROPERTIES LABELS cluster TIMEOUT 600 COST 50
+    ENVIRONMENT "PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/support;DECREE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
 endforeach()
 add_script(bench_faults long-cluster RUN_SERIAL TRUE)
 add_script(distance long-cluster RUN_SERIAL TRUE)

@@ -104,7 +104,7 @@ TEST(LogTest, EachChangeOfLeaderIsOneLineWithItsReason) {
 }
 
 TEST(LogTest, EveryNodeSaysOnceWhomItFollowsAndAnOrdinaryRollWarnsOfNothing) {
-  ProcessCluster cluster(3);
+  ProcessCluster cluster(3, {.serve = {"--slow-request=0"}});
   const uint32_t first = cluster.AwaitLeader();
   const auto client = cluster.NewClient(Seconds(30));
   ASSERT_TRUE(client->Put("warm", "up").ok());

@@ -2,7 +2,9 @@
 
 #include <signal.h>
 
+#include <cstdio>
 #include <filesystem>
+#include <string>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -13,6 +15,16 @@
 
 namespace decree::process {
 namespace {
+
+// The body of the response.
+std::string HttpGet(const ProcessCluster& cluster, uint32_t node, const char* path) {
+  FILE* const curl =
+      popen(StrCat("curl --silent --noproxy '*' --max-time 60 http://", cluster.Endpoint(node), path).c_str(), "r");
+  std::string body(4096, '\0');
+  body.resize(std::fread(body.data(), 1, body.size(), curl));
+  pclose(curl);
+  return body;
+}
 
 using testing::HasSubstr;
 
@@ -56,6 +68,10 @@ TEST(StateTest, AReplicaThatDiffersServesNothingUntilItIsPutRight) {
   const auto stale = cluster.NewClientOf(3, Seconds(1))->Get("k", v1::READ_MODE_STALE);
   EXPECT_THAT(stale.status().message(), HasSubstr("serves nothing: "));
   EXPECT_TRUE(client->Put("k", "w").ok()) << "the others go on";
+  EXPECT_TRUE(WaitFor([&] { return HttpGet(cluster, 3, "/readyz").starts_with("not_serving: "); }))
+      << HttpGet(cluster, 3, "/readyz");
+  EXPECT_EQ(HttpGet(cluster, 3, "/livez"), "ok\n");
+  EXPECT_TRUE(WaitFor([&] { return HttpGet(cluster, 1, "/health").starts_with(R"({"code":"alarm")"); }));
 
   restart([&] { cluster.Rebuild(3); });
   ASSERT_TRUE(cluster.AwaitAgreement());

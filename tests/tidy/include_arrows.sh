@@ -6,7 +6,7 @@
 #   in paxos/core: protocol <- acceptor <- proposer, learner and leader; the replica, at the top, sees all
 #   in paxos/log: files <- segments; the log, at the top, sees both
 #   in kv: store <- keys <- sessions, history and snapshot; the state machine, at the top, sees all
-#   in rpc: common <- loop <- limits <- service <- transport <- peer and api <- server
+#   in rpc: common <- loop <- limits <- service <- transport <- peer, api and monitoring <- server
 #           common <- client <- cli
 #           limits and service include no gRPC, directly or through our headers
 #   bench may include all of them, and none of them bench
@@ -93,6 +93,7 @@ done
 check rpc/transport "rpc/(limits|loop|transport)/|rpc/service/call\.h|$shared" "$leveldb"
 check rpc/peer "rpc/(limits|loop|peer|transport)/|rpc/service/(forwarde[a-z_]+|admin/node_problem)\.h|paxos/|$shared" "$leveldb"
 check rpc/api "rpc/(api|limits|loop|service|transport)/|$shared" "$leveldb"
+check rpc/monitoring "rpc/monitoring/|rpc/transport/(http|method_metrics)\.h|paxos/core/protocol/|$shared" "$leveldb"
 check rpc/server/process "rpc/server/(process/|server_options\.h)|$shared" "$leveldb|$grpc"
 check rpc/server/directory "rpc/server/(directory/|server_options\.h)|rpc/loop/|decree/client\.h|kv/|paxos/|$shared" "$leveldb|$grpc"
 # Applications see the first, and link the second.

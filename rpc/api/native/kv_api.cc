@@ -1,5 +1,6 @@
 #include "rpc/api/native/kv_api.h"
 
+#include <algorithm>
 #include <type_traits>
 #include <utility>
 
@@ -66,8 +67,13 @@ void KvApi::Offer(Methods& methods, Method method) {
     };
   }
   OfferUnary<Request, Response>(
-      methods, std::move(method), &admission_,
-      [this](CallPtr<Request, Response> call) { service_.Serve(std::move(call)); }, std::move(screen));
+      methods, method, &admission_, [this](CallPtr<Request, Response> call) { service_.Serve(std::move(call)); },
+      std::move(screen));
+  if constexpr (kIsPipelined<Request>) {
+    constexpr size_t kCase = PipelinedMethodOf<Request>::kRequestCase;
+    pipelined_metrics_.resize(std::max(pipelined_metrics_.size(), kCase + 1));
+    pipelined_metrics_[kCase] = methods.Find(method.path)->method.metrics;
+  }
 }
 
 void KvApi::OfferStreamRange(Methods& methods, Budget& answers) {
@@ -91,7 +97,7 @@ void KvApi::OnPipelined(const std::shared_ptr<PipelineService::Pipeline>& pipeli
     using Request = typename decltype(method)::Request;
     using Response = typename decltype(method)::Response;
     service_.Serve(CallPtr<Request, Response>(std::make_shared<PipelinedCall<Request, Response>>(
-        pipeline, wire.id(), timing, method.In(wire), std::move(place))));
+        pipeline, wire.id(), timing, method.In(wire), std::move(place), *pipelined_metrics_[method.kRequestCase])));
   });
   if (is_known) return;
   PipelineService::Refuse(

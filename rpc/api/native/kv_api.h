@@ -5,6 +5,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "rpc/api/native/pipeline_service.h"
 #include "rpc/limits/admission.h"
@@ -35,6 +36,7 @@ class KvApi {
 
   KvService& service_;
   Admission& admission_;
+  std::vector<MethodMetrics*> pipelined_metrics_;  // by `PipelinedRequest::request_case`
   PipelineService pipelines_;
 };
 

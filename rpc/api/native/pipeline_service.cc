@@ -94,7 +94,12 @@ class PipelineService::Pipeline final : public Stream<v1::RequestBatch, v1::Resp
       if (unanswered_++ == 0) wire().SetBusy(true);
       if (!batch_lag_.has_value()) batch_lag_ = lag_.OnBatch(request_.sent_at_us(), arrived_at_);
       const Duration waited = *batch_lag_ + held;
-      owner_.serve_(self, {.waited = waited, .left = TimeLeft(request_, waited)}, request_, std::move(place));
+      owner_.serve_(self,
+                    {.waited = waited,
+                     .left = TimeLeft(request_, waited),
+                     .arrived = arrived_at_,
+                     .admitted = arrived_at_ + held},
+                    request_, std::move(place));
     }
     DropBatch();
     lag_.OnReading(owner_.loop_.Now());

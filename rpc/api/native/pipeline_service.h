@@ -36,6 +36,8 @@ class PipelineService {
   struct Timing {
     Duration waited;
     Duration left;
+    Time arrived;   // its batch
+    Time admitted;  // roughly
   };
   // Serves an admitted request, which may be moved from.
   using Serve = std::function<void(const std::shared_ptr<Pipeline>&, Timing, v1::PipelinedRequest&, Admission::Place)>;
@@ -80,8 +82,11 @@ class PipelinedCall final : public Call<Request, Response> {
   using StreamPtr = std::shared_ptr<PipelineService::Pipeline>;
 
   // Moves the contents out of `request`.
-  PipelinedCall(StreamPtr stream, uint64_t id, PipelineService::Timing timing, Request& request, Admission::Place place)
-      : stream_(std::move(stream)), id_(id), timing_(timing) {
+  PipelinedCall(StreamPtr stream, uint64_t id, PipelineService::Timing timing, Request& request, Admission::Place place,
+                MethodMetrics& metrics)
+      : stream_(std::move(stream)), id_(id), waited_(timing.waited), time_left_(timing.left), metrics_(metrics) {
+    this->trace_.arrived = timing.arrived;
+    this->trace_.admitted = timing.admitted;
     this->Enter(std::move(place));
     this->request_.Swap(&request);
     this->taker_ = {stream_, &PipelineService::TakerOf(*stream_)};
@@ -91,16 +96,18 @@ class PipelinedCall final : public Call<Request, Response> {
   const std::string& caller() const override { return wire().connection()->address(); }
   Origin origin() const override { return wire().connection()->origin(); }
   CallerIdentity Identity() const override { return wire().Identity(); }
-  std::optional<Duration> WaitInStream() const override { return timing_.waited; }
+  std::optional<Duration> WaitInStream() const override { return waited_; }
   // The time left when the request arrived.
-  Duration TimeLeft() const override { return timing_.left; }
+  Duration TimeLeft() const override { return time_left_; }
   void Finish() override {
+    metrics_.Record(this->trace_, *this, nullptr, wire().Now());
     this->LeavePlace();
     v1::PipelinedResponse* const answer =
         PipelineService::AddAnswer(*stream_, id_, this->TakeRoom(this->response_.ByteSizeLong()));
     if (answer != nullptr) PipelinedMethodOf<Request>::In(*answer).Swap(&this->response_);
   }
   void Fail(const Failure& failure) override {
+    metrics_.Record(this->trace_, *this, &failure, wire().Now());
     this->LeavePlace();
     PipelineService::Refuse(*stream_, id_, failure);
   }
@@ -110,7 +117,9 @@ class PipelinedCall final : public Call<Request, Response> {
 
   const StreamPtr stream_;
   const uint64_t id_;
-  const PipelineService::Timing timing_;
+  const Duration waited_;
+  const Duration time_left_;
+  MethodMetrics& metrics_;
 };
 
 }  // namespace decree::rpc

@@ -16,6 +16,7 @@
 #include "absl/debugging/stacktrace.h"
 #include "absl/debugging/symbolize.h"
 
+#include "rpc/server/process/json_log.h"
 #include "rpc/server/process/log_file.h"
 
 namespace decree::rpc {
@@ -85,7 +86,8 @@ void WriteWithoutWaiting() {
 
 StatusOr<std::function<void()>> StartLogging(const ServerOptions& options) {
   WriteWithoutWaiting();
-  FLAGS_logtostderr = options.log_file.directory.empty();
+  const bool is_json = options.log_format == "json";
+  FLAGS_logtostderr = options.log_file.directory.empty() && !is_json;
   FLAGS_v = options.log_verbosity;
   FLAGS_minloglevel = options.log_level == "error"     ? google::ERROR
                       : options.log_level == "warning" ? google::WARNING
@@ -94,14 +96,25 @@ StatusOr<std::function<void()>> StartLogging(const ServerOptions& options) {
   absl::InitializeSymbolizer("decreed");
   google::AddLogSink(&TheLastWords());
   google::InstallFailureFunction(&EndByABug);
-  if (options.log_file.directory.empty()) return [] {};
-  ASSIGN_OR_RETURN(std::unique_ptr<LogFile> file, LogFile::Open(options.log_file));
+  if (FLAGS_logtostderr) return [] {};
+  std::unique_ptr<LogFile> file;
+  if (!options.log_file.directory.empty()) {
+    ASSIGN_OR_RETURN(file, LogFile::Open(options.log_file));
+  }
   LogFile* const log = file.release();  // Threads may log until the very end.
-  google::base::SetLogger(google::INFO, log);
+  if (is_json) {
+    FLAGS_stderrthreshold = google::NUM_SEVERITIES;
+    google::base::SetLogger(google::INFO, new NoLog);
+    google::AddLogSink(new JsonLog(log));
+  } else {
+    google::base::SetLogger(google::INFO, log);
+  }
   for (const google::LogSeverity severity : {google::WARNING, google::ERROR, google::FATAL}) {
     google::base::SetLogger(severity, new NoLog);
   }
-  return [log] { log->Reopen(); };
+  return [log] {
+    if (log != nullptr) log->Reopen();
+  };
 }
 
 }  // namespace decree::rpc

@@ -31,11 +31,10 @@ class NodeStatusReport {
 
   explicit NodeStatusReport(Sources sources);
 
+  // The ages of problems count from the first call that saw them, so call it every second or more often.
   void Fill(v1::NodeStatusResponse& status);
   // All that are raised as far as this node knows.
   static void AddAlarms(const paxos::Replica& replica, google::protobuf::RepeatedPtrField<v1::RaisedAlarm>& alarms);
-  // Notes since when problems last. Call it every second or so.
-  void NoteProblems() { ages_.Update(Problems(), sources_.clock.Now()); }
 
  private:
   void FillConfiguration(v1::NodeStatusResponse& status) const;

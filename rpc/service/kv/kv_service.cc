@@ -142,6 +142,7 @@ void KvService::ServeWrite(const CallPtr<Request, Response>& call, v1::Command c
 
 template <typename Request, typename Response>
 void KvService::AnswerWrite(const CallPtr<Request, Response>& call, const WriteEnd& end) {
+  call->trace().dispatched = end.dispatched;
   if (end.failure.has_value()) return call->Fail(*end.failure);
   FillHeader(end.node, {leadership_.ClusterTag(), end.result.revision()}, end.result.store_epoch(),
              *call->response().mutable_header());
@@ -210,16 +211,21 @@ void KvService::OnForwarded(const ForwardedCall& call) {
 
 template <typename Request, typename Response, typename AnswerIt>
 void KvService::WhenFresh(const ReadRequest& read, const CallPtr<Request, Response>& call, AnswerIt answer) {
-  if (const std::optional<Assurance> assurance = reader_.MayReadNow(read)) return answer(*assurance);
-  reader_.Start(read,
-                [call, answer = std::move(answer)](const std::optional<Failure>& failure, const Assurance& assurance) {
-                  failure.has_value() ? call->Fail(*failure) : answer(assurance);
-                });
+  if (const std::optional<Assurance> assurance = reader_.MayReadNow(read)) {
+    call->trace().dispatched = call->trace().admitted;
+    return answer(*assurance);
+  }
+  reader_.Start(read, [this, call, answer = std::move(answer)](const std::optional<Failure>& failure,
+                                                               const Assurance& assurance) {
+    call->trace().dispatched = loop_.Now();
+    failure.has_value() ? call->Fail(*failure) : answer(assurance);
+  });
 }
 
 template <typename Request, typename Response, typename AnswerIt>
 void KvService::ServeRead(const CallPtr<Request, Response>& call, const Status& check, AnswerIt answer) {
   const Request& request = call->request();
+  call->trace().read = v1::ReadMode_IsValid(request.read()) ? request.read() : v1::READ_MODE_LINEARIZABLE;
   const std::optional<Duration> time_left = LetIn(*call, check);
   if (!time_left.has_value()) return;
   WhenFresh(ReadRequest::Of(request.read(), request.freshness(), MayForward(request), *time_left), call,

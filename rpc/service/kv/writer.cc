@@ -426,6 +426,7 @@ class Writer::Write final : public WriteLine::Job, public std::enable_shared_fro
     writer_.ended_.splice(writer_.ended_.end(), waiters, waiter);
     // Releases the call, even if something still refers to the write.
     const OnEnd done = std::exchange(waiter->done, nullptr);
+    if (turn_ != Time()) end.dispatched = turn_;
     done(end);
   }
 

@@ -72,6 +72,7 @@ struct WriteEnd {
   paxos::NodeId node;
   v1::CommandResult result;
   std::string result_bytes;
+  Time dispatched = kTimeNever;  // when it last left the queue
 };
 
 class Writer final : private paxos::CommandSource {

@@ -506,7 +506,7 @@ expect 1 decree health --json && says '"health":"no service"' && says 'no connec
 expect 1 decree status
 expect 0 cluster up
 expect 0 decree status && never_says problem
-awk 'length > 80 { exit 1 }' "$work/out" || { cat "$work/out"; fail "decree status is wider than a terminal"; }
+awk '!/^warning: / && length > 80 { exit 1 }' "$work/out" || { cat "$work/out"; fail "decree status is wider than a terminal"; }
 
 expect 0 cluster pause 1
 expect 0 cluster resume 1

@@ -148,7 +148,7 @@ expect 0 handshake -tls1_2
 expect 1 handshake -tls1_1 -cipher DEFAULT@SECLEVEL=0 && says "Cipher is (NONE)"
 
 # ---- Peers that are rejected ----
-protoc -I "$top/proto" --python_out="$work" decree/v1/peer.proto decree/v1/kv.proto
+protoc -I "$top/proto" --python_out="$work" decree/v1/{peer,admin,kv}.proto
 greet_at() {  # ADDRESS CERTIFICATE CLAIMED_ID CLAIMED_ADDRESS
   PYTHONPATH=$work timeout 60 "$top/tests/process/scripts/greet.py" "$1" "$own/ca.crt" "${@:2}"
 }

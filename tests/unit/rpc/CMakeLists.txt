@@ -69,4 +69,8 @@ decree_test(NAME rpc_test LABEL unit
     transport/request_bytes_test.cc
     transport/stream_test.cc
     transport/unary_reading_test.cc
-  LIBRARIES decree::rpc decree::rpc_process decree::client decree::proto_services decree_cli decree_test_support)
+    transport/protocol_test.cc
+    monitoring/probes_test.cc
+    monitoring/trends_test.cc
+  LIBRARIES decree::rpc decree::rpc_process decree::client decree::proto_services decree_cli decree_test_support
+            OpenSSL::SSL)

@@ -1,0 +1,292 @@
+#include "rpc/transport/http_server.h"
+
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <atomic>
+#include <chrono>
+#include <list>
+#include <map>
+#include <optional>
+#include <thread>
+#include <utility>
+
+#include <glog/logging.h>
+#include <boost/asio/executor_work_guard.hpp>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/post.hpp>
+#include <boost/asio/ssl/stream.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <boost/beast/core/flat_buffer.hpp>
+#include <boost/beast/http/empty_body.hpp>
+#include <boost/beast/http/read.hpp>
+#include <boost/beast/http/string_body.hpp>
+#include <boost/beast/http/write.hpp>
+
+namespace decree::rpc {
+namespace {
+
+namespace asio = boost::asio;
+namespace http = boost::beast::http;
+using boost::system::error_code;
+// The concrete executor compiles much faster than the default, which erases the type.
+using Socket = asio::basic_stream_socket<asio::ip::tcp, asio::io_context::executor_type>;
+
+constexpr std::chrono::seconds kFirstRequestWithin(10);  // including the TLS handshake
+constexpr std::chrono::seconds kNextRequestWithin(120);  // longer than usual scrape intervals
+constexpr std::chrono::seconds kResponseWithin(30);
+constexpr std::chrono::seconds kLingerFor(1);
+// Browsers send the cookies of every application on the same host.
+constexpr uint32_t kHeaderBytesMax = 32 << 10;
+constexpr unsigned kHttp11 = 11;
+
+constexpr char kContentPolicy[] =
+    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; frame-ancestors "
+    "'none'";
+
+// The same rules as gRPC's on this port. Throws if OpenSSL rejects a file.
+std::unique_ptr<asio::ssl::context> MakeTlsContext(const std::string& cert, const std::string& key,
+                                                   const std::string& authorities) {
+  auto context = std::make_unique<asio::ssl::context>(asio::ssl::context::tls_server);
+  SSL_CTX* const native = context->native_handle();
+  SSL_CTX_set_min_proto_version(native, TLS1_2_VERSION);
+  // A resumed session would skip the check of the client's certificate.
+  SSL_CTX_set_session_cache_mode(native, SSL_SESS_CACHE_OFF);
+  SSL_CTX_set_options(native, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION);
+  SSL_CTX_set_num_tickets(native, 0);
+  context->use_certificate_chain(asio::buffer(cert));
+  context->use_private_key(asio::buffer(key), asio::ssl::context::pem);
+  if (authorities.empty()) return context;
+  context->add_certificate_authority(asio::buffer(authorities));
+  X509_STORE_set_flags(SSL_CTX_get_cert_store(native), X509_V_FLAG_PARTIAL_CHAIN);
+  context->set_verify_mode(asio::ssl::verify_peer | asio::ssl::verify_fail_if_no_peer_cert);
+  return context;
+}
+
+asio::ip::tcp FamilyOf(int fd) {
+  sockaddr_storage address{};
+  socklen_t size = sizeof(address);
+  getsockname(fd, reinterpret_cast<sockaddr*>(&address), &size);
+  return address.ss_family == AF_INET6 ? asio::ip::tcp::v6() : asio::ip::tcp::v4();
+}
+
+}  // namespace
+
+// Except for `arriving`, only the server's thread uses this while it runs.
+struct HttpServer::State {
+  explicit State(size_t files_max) : arriving_max(files_max / 3), sessions_max(files_max - arriving_max) {}
+
+  void Open(Socket socket, std::string client, Mode mode);
+  void EvictOne();
+
+  const size_t arriving_max;
+  const size_t sessions_max;
+  std::atomic<size_t> arriving{0};  // adopted, but not yet seen by the thread
+  asio::io_context io{1};
+  HttpHandler handler;
+  std::unique_ptr<asio::ssl::context> tls;
+  std::list<std::shared_ptr<Session>> sessions;  // the least recently used first
+  std::thread thread;
+};
+
+// One connection. Each pending operation holds a reference to it.
+class HttpServer::Session : public std::enable_shared_from_this<Session> {
+ public:
+  Session(State& server, Socket socket, std::string client, Mode mode)
+      : server_(server), client_(std::move(client)), mode_(mode), socket_(std::move(socket)), deadline_(server.io) {}
+
+  const std::string& client() const { return client_; }
+
+  void Begin() {
+    place_ = server_.sessions.insert(server_.sessions.end(), shared_from_this());
+    CloseAfter(kFirstRequestWithin);
+    if (mode_ != Mode::kTls) return Read();
+    if (server_.tls == nullptr) return Close();
+    tls_.emplace(socket_, *server_.tls);
+    tls_->async_handshake(asio::ssl::stream_base::server, Then(&Session::OnHandshake));
+  }
+
+  void Close() {
+    if (!socket_.is_open()) return;
+    error_code ignored;
+    static_cast<void>(socket_.close(ignored));
+    deadline_.cancel();
+    server_.sessions.erase(place_);
+  }
+
+ private:
+  // A completion handler that calls a member function, unless the session was closed meanwhile.
+  struct Continuation {
+    void operator()(const error_code& error, size_t /*bytes*/ = 0) const {
+      if (self->socket_.is_open()) (self.get()->*step)(error);
+    }
+
+    std::shared_ptr<Session> self;
+    void (Session::*step)(const error_code&);
+  };
+  Continuation Then(void (Session::*step)(const error_code&)) { return {shared_from_this(), step}; }
+
+  void CloseAfter(std::chrono::seconds limit) {
+    deadline_.expires_after(limit);
+    deadline_.async_wait(Then(&Session::OnDeadline));
+  }
+  void OnDeadline(const error_code& /*error*/) {
+    if (deadline_.expiry() <= std::chrono::steady_clock::now()) Close();
+  }
+
+  void OnHandshake(const error_code& error) {
+    if (!error) return Read();
+    LOG_EVERY_T(WARNING, 10) << "an HTTPS handshake failed: from=" << client_ << " reason=\"" << error.message() << '"';
+    Linger({});
+  }
+
+  void Read() {
+    parser_.emplace();
+    parser_->header_limit(kHeaderBytesMax);
+    if (tls_.has_value()) return http::async_read_header(*tls_, buffer_, *parser_, Then(&Session::OnRequest));
+    http::async_read_header(socket_, buffer_, *parser_, Then(&Session::OnRequest));
+  }
+
+  void OnRequest(const error_code& error) {
+    const bool is_malformed = error.category() == make_error_code(http::error::bad_method).category() &&
+                              error != http::error::end_of_stream && error != http::error::partial_message;
+    if (error && !is_malformed) return Close();
+    server_.sessions.splice(server_.sessions.end(), server_.sessions, place_);
+    CloseAfter(kResponseWithin);
+    const auto& request = parser_->get();
+    is_head_ = !error && request.method() == http::verb::head;
+    // A body is never read, so nothing can follow one.
+    keeps_alive_ = !error && parser_->is_done() && request.version() == kHttp11 && request.keep_alive() &&
+                   mode_ != Mode::kRejectClearText;
+    if (error == http::error::header_limit) return Write({431, "the request's headers exceed 32 KiB\n"});
+    if (error) return Write({400, "the request is not valid HTTP/1.1\n"});
+    if (mode_ == Mode::kRejectClearText) return Write({400, "this port requires TLS; use https://\n"});
+    if (request.method() != http::verb::get && !is_head_) return Write({405, "only GET and HEAD are allowed\n"});
+    const std::string target(request.target());
+    server_.handler(target.substr(0, target.find('?')), [self = shared_from_this()](HttpResponse response) {
+      asio::post(self->server_.io, [self, response = std::move(response)]() mutable {
+        if (self->socket_.is_open()) self->Write(std::move(response));
+      });
+    });
+  }
+
+  void Write(HttpResponse response) {
+    response_ = {};
+    response_.result(response.status);
+    response_.keep_alive(keeps_alive_);
+    response_.set(http::field::content_type, response.content_type);
+    response_.set(http::field::cache_control, "no-store");
+    response_.set(http::field::allow, "GET, HEAD");
+    response_.set("Content-Security-Policy", kContentPolicy);
+    response_.set("X-Content-Type-Options", "nosniff");
+    response_.content_length(response.body.size());
+    if (!is_head_) response_.body() = std::move(response.body);
+    if (tls_.has_value()) return http::async_write(*tls_, response_, Then(&Session::OnWritten));
+    http::async_write(socket_, response_, Then(&Session::OnWritten));
+  }
+
+  void OnWritten(const error_code& error) {
+    response_ = {};
+    if (error) return Close();
+    if (keeps_alive_) {
+      CloseAfter(kNextRequestWithin);
+      return Read();
+    }
+    CloseAfter(kLingerFor);
+    tls_.has_value() ? tls_->async_shutdown(Then(&Session::Linger)) : Linger({});
+  }
+
+  // Closing a socket with unread bytes resets it, and the client may then lose the response or the TLS alert.
+  void Linger(const error_code& /*error*/) {
+    CloseAfter(kLingerFor);
+    error_code error;
+    static_cast<void>(socket_.shutdown(Socket::shutdown_send, error));
+    Discard(error);
+  }
+  void Discard(const error_code& error) {
+    if (error) return Close();
+    buffer_.clear();
+    socket_.async_read_some(buffer_.prepare(kHeaderBytesMax), Then(&Session::Discard));
+  }
+
+  State& server_;
+  const std::string client_;
+  const Mode mode_;
+  std::list<std::shared_ptr<Session>>::iterator place_;  // valid while the socket is open
+  Socket socket_;
+  std::optional<asio::ssl::stream<Socket&>> tls_;
+  asio::steady_timer deadline_;
+  boost::beast::flat_buffer buffer_;
+  std::optional<http::request_parser<http::empty_body>> parser_;
+  http::response<http::string_body> response_;
+  bool is_head_ = false;
+  bool keeps_alive_ = false;
+};
+
+void HttpServer::State::Open(Socket socket, std::string client, Mode mode) {
+  if (sessions.size() >= sessions_max) EvictOne();
+  std::make_shared<Session>(*this, std::move(socket), std::move(client), mode)->Begin();
+}
+
+void HttpServer::State::EvictOne() {
+  std::map<std::string, size_t> counts;
+  for (const auto& session : sessions) ++counts[session->client()];
+  // Among equals, the first.
+  const std::shared_ptr<Session> victim =
+      *std::ranges::max_element(sessions, {}, [&](const auto& session) { return counts[session->client()]; });
+  victim->Close();
+}
+
+HttpServer::HttpServer(size_t files_max) : state_(std::make_unique<State>(files_max)) {}
+
+HttpServer::~HttpServer() { Stop(); }
+
+void HttpServer::SetCertificates(std::string cert, std::string key, std::string authorities) {
+  asio::post(state_->io, [this, cert = std::move(cert), key = std::move(key), authorities = std::move(authorities)] {
+    try {
+      state_->tls = MakeTlsContext(cert, key, authorities);
+    } catch (const boost::system::system_error& error) {
+      LOG(ERROR) << "HTTPS cannot use the client port's certificates: " << error.what();
+    }
+  });
+}
+
+void HttpServer::Start(HttpHandler handler) {
+  state_->handler = std::move(handler);
+  state_->thread = std::thread([this] {
+    const auto keep_running = asio::make_work_guard(state_->io);
+    state_->io.run();
+  });
+}
+
+void HttpServer::Adopt(int fd, std::string client, Mode mode) {
+  Socket socket(state_->io);
+  error_code error;
+  static_cast<void>(socket.assign(FamilyOf(fd), fd, error));
+  if (error) {
+    close(fd);
+    return;
+  }
+  // Waiting slows the listener down to this thread's pace. New connections queue in the kernel meanwhile.
+  constexpr int kWaitsMax = 100;
+  for (int waits = 0; state_->arriving >= state_->arriving_max; ++waits) {
+    if (waits == kWaitsMax) return;
+    std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  }
+  ++state_->arriving;
+  asio::post(state_->io, [this, socket = std::move(socket), client = std::move(client), mode]() mutable {
+    state_->Open(std::move(socket), std::move(client), mode);
+    --state_->arriving;
+  });
+}
+
+void HttpServer::Stop() {
+  if (!state_->thread.joinable()) return;
+  state_->io.stop();
+  state_->thread.join();
+  while (!state_->sessions.empty()) std::shared_ptr(state_->sessions.front())->Close();
+}
+
+}  // namespace decree::rpc
