@@ -1,7 +1,9 @@
-# `cmake --install build` puts the programs, their manual, the unit and the example of all options in place, beside the
-# client library and the protocol.
+# `cmake --install build` installs the programs, their manual, the systemd units and the example configuration, beside
+# the client library and the protocol.
 
+set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME server)
 install(TARGETS decreed decree decree-bench)
+install(PROGRAMS scheduled_backup.sh RENAME scheduled-backup DESTINATION libexec/decree)
 install(FILES decreed.example.toml DESTINATION ${CMAKE_INSTALL_DOCDIR})
 # Bash looks for a file with the name of the program.
 foreach(program decree decreed decree-bench)
@@ -11,8 +13,14 @@ endforeach()
 install(CODE "execute_process(COMMAND_ERROR_IS_FATAL ANY COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/man.sh
   ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/${CMAKE_INSTALL_MANDIR}/man1\")")
 
-# The unit names the program where it is installed, which --prefix may decide only then.
-install(CODE "
-  file(READ \"${CMAKE_CURRENT_SOURCE_DIR}/systemd/decreed.service\" unit)
-  string(REPLACE /usr/bin/decreed \"\${CMAKE_INSTALL_PREFIX}/${CMAKE_INSTALL_BINDIR}/decreed\" unit \"\${unit}\")
-  file(WRITE \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/lib/systemd/system/decreed.service\" \"\${unit}\")")
+# The units name the programs where they are installed, which --prefix may decide only then.
+foreach(name decreed.service decree-backup.service decree-backup.timer)
+  install(CODE "
+    file(READ \"${CMAKE_CURRENT_SOURCE_DIR}/systemd/${name}\" unit)
+    string(REPLACE ExecStart=/usr/ \"ExecStart=\${CMAKE_INSTALL_PREFIX}/\" unit \"\${unit}\")
+    file(WRITE \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/lib/systemd/system/${name}\" \"\${unit}\")")
+endforeach()
+
+if(PROJECT_IS_TOP_LEVEL)
+  add_subdirectory(debian)
+endif()

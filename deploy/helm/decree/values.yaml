@@ -1,0 +1,38 @@
+# 1, 3, 4, 5 or 7. Raising it adds members. Before you lower it, remove the last pods' members with `decree member remove`.
+replicas: 3
+
+image:
+  # Build it from deploy/docker/Dockerfile, and push it to a registry of yours.
+  repository: decree
+  tag: ""  # default: the chart's appVersion
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+tls:
+  # A secret with tls.crt, tls.key and ca.crt, for mutual TLS on both ports. Empty means clear text.
+  secretName: ""
+
+storage:
+  size: 10Gi
+  className: ""
+
+# required: at most one pod on each Kubernetes node. preferred: if possible.
+antiAffinity: required
+# Whether a pod that has lost its volume rejoins by itself, under a new id.
+rejoin: true
+# How long a pod may take to find its peers and replay its log.
+startupSeconds: 1800
+clusterDomain: cluster.local
+
+# More options of decreed, for example election-timeout-min: 2s.
+options: {}
+
+resources:
+  requests: {cpu: 500m, memory: 512Mi}
+  limits: {memory: 1Gi}
+nodeSelector: {}
+tolerations: []
+
+serviceMonitor:
+  enabled: false
+  labels: {}
