@@ -53,8 +53,8 @@ case $command:$# in
   up:0 | status:0 | restart:0 | renew-certs:0 | down:0 | upgrade:[01] | backup:[01] | logs:[01]) ;;
   add:1 | remove:1 | restore:1 | replace:[12] | decree:*) ;;
   up:* | status:* | restart:* | renew-certs:* | down:* | upgrade:* | backup:* | logs:* | add:* | remove:* | restore:* | replace:*)
-    usage_error "$command does not take $# arguments" ;;
-  *) usage_error "\"$command\" is not a command" ;;
+    usage_error "wrong number of arguments for $command" ;;
+  *) usage_error "\"$command\" is not a command; the inventory comes first, then the command" ;;
 esac
 
 source "$top/deploy/hosts/inventory.sh"

@@ -17,14 +17,9 @@ rm -f unverified.backup*
 trap 'rm -f unverified.backup*' EXIT
 
 # The directory often shares its disk with the node, which a backup must not fill.
-backups=(decree-*.backup)
-needed_kib=$((512 << 10))
-[ ${#backups[@]} -eq 0 ] || needed_kib=$((needed_kib + 2 * $(stat -c %s "${backups[-1]}") / 1024))
-free_kib=$(df --output=avail -k . | tail -n 1)
-[ "$free_kib" -ge "$needed_kib" ] ||
-  fail "$1 has $((free_kib >> 10)) MiB free, and a backup needs $((needed_kib >> 10)) MiB; free some space, or keep fewer"
-
-decree backup unverified.backup
+limit_kib=$(($(df --output=avail -k . | tail -n 1) / 2))
+(ulimit -f $limit_kib && decree backup unverified.backup) ||
+  fail "the backup failed. It may take at most $((limit_kib >> 10)) MiB, half of the free space in $1"
 decree backup --verify unverified.backup
 newest=decree-$(date -u +%Y%m%dT%H%M%SZ).backup
 mv unverified.backup "$newest"

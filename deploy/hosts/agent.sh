@@ -37,6 +37,7 @@ agent_probe() {  # PORT...
   if [[ -e $data/log/identity && ! -e $data/restoring ]]; then echo formatted=1; fi
   echo "restored=$(cat $etc/restored-from 2>/dev/null)"
   if grep -qs '^peer-cert' $etc/decreed.toml; then echo tls=on; else echo tls=off; fi
+  echo "fixed=$(cat $etc/fixed-settings 2>/dev/null)"
   echo "service=$(systemctl is-active decreed)"
   pid=$(systemctl show --value -p MainPID decreed)
   if [ "$pid" != 0 ]; then
@@ -88,10 +89,17 @@ agent_configure() {  # SHA256 BACKUP_SCHEDULE BACKUPS_KEPT
   systemctl daemon-reload
 }
 
+# The directory may be missing or a newly mounted disk, and earlier backups are of another node.
+prepare_directory() {
+  install -d -o decree -g decree -m 700 $data
+  rm -f /var/lib/decree-backups/last-good
+}
+
 # Runs `decreed init` or `decreed join`.
 agent_format() {  # ARGUMENT...
   begin_change
   rm -f $etc/restored-from
+  prepare_directory
   [ -e $data/log/identity ] || quietly as_decree decreed "$@" --config $etc/decreed.toml
 }
 
@@ -100,8 +108,10 @@ agent_restore() {  # SHA256 ARGUMENT...
   install -o decree -m 600 /dev/null "$scratch/backup"
   receive "$scratch/backup" "$1"
   echo "$1" >$etc/restored-from
+  prepare_directory
   [[ -e $data/log/identity && ! -e $data/restoring ]] ||
-    quietly as_decree decreed restore "$scratch/backup" "${@:2}" --config $etc/decreed.toml
+    quietly as_decree decreed restore "$scratch/backup" "${@:2}" --config $etc/decreed.toml 2>&1 |
+    sed "s|$scratch/backup|the backup|g" >&2
 }
 
 agent_start() {  # start|restart BACKUP_SCHEDULE
@@ -126,7 +136,7 @@ agent_progress() {  # CLIENT_ADDRESS
   echo "service=$(systemctl is-active decreed)"
   json=$(agent_decree status --json --endpoints "$1" --timeout 2s 2>/dev/null) || true
   [[ $json = *'"applied_index"'* ]] || return 0
-  for name in applied_index chosen_index cluster_id role serving; do
+  for name in applied_index chosen_index cluster_id feature_level role serving; do
     [[ $json =~ \"$name\":\"?([a-z0-9]+) ]] && echo "$name=${BASH_REMATCH[1]}"
   done
   [[ $json = *CODE_NOT_VOTING* || $json = *'"snapshot":{'* ]] || echo settled=1

@@ -56,9 +56,9 @@ read_facts() {  # ARRAY HOST FILE
   local name value
   for name in "${!array[@]}"; do [[ $name != "$2 "* ]] || unset 'array[$name]'; done
   while IFS='=' read -r name value; do
-    if [[ $name =~ ^[a-z_]+$ && $value =~ ^[A-Za-z0-9.+:~-]*$ ]]; then array[$2 $name]=$value; fi
+    if [[ $name =~ ^[a-z_]+$ && $value =~ ^[A-Za-z0-9._+:~-]*$ ]]; then array[$2 $name]=$value; fi
     # Bash would evaluate anything else in arithmetic.
-    if [[ $name =~ _(index|mib)$ && ! $value =~ ^[0-9]+$ ]]; then array[$2 $name]=0; fi
+    if [[ $name =~ _(index|level|mib)$ && ! $value =~ ^[0-9]+$ ]]; then array[$2 $name]=0; fi
   done <"$3"
 }
 

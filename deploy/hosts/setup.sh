@@ -12,13 +12,14 @@ lock_state() {
   flock -n 9 || fail "another hosts.sh is changing this cluster"
 }
 
-# Sets `package`, `package_version` and `package_architecture`.
+# Sets `package`, and its `package_version`, `package_architecture` and highest feature level `package_level`.
 use_package() {  # FILE
   package=$1
   command -v dpkg-deb >/dev/null || fail "dpkg-deb is not installed on this machine"
   [ "$(dpkg-deb -f "$package" Package 2>/dev/null)" = decree ] || fail "$package is not a Debian package of decree; deploy/package.sh builds one"
   package_version=$(dpkg-deb -f "$package" Version)
   package_architecture=$(dpkg-deb -f "$package" Architecture)
+  package_level=$(dpkg-deb -f "$package" Provides | sed -n 's/.*decree-feature-level (= \([0-9]*\)).*/\1/p')
   [[ -n $dry_run || $package -ef $(kept_package "$package_version") ]] ||
     { cp -- "$package" "$state/packages/.new" && mv "$state/packages/.new" "$(kept_package "$package_version")"; }
 }
@@ -49,6 +50,8 @@ use_package_of_cluster() {
   use_default_package
 }
 
+fixed_settings() { echo "${setting[cluster]}:${setting[client-port]}:${setting[peer-port]}"; }
+
 # Reports every obstacle on these hosts, and fails if there is one.
 check_hosts() {  # HOST...
   local host found=()
@@ -60,11 +63,17 @@ check_hosts() {  # HOST...
         found+=("$host: /var/lib/decree has ${fact[$host free_mib]} MiB free, and needs $free_mib_min MiB")
     elif [ "${fact[$host tls]}" != "${setting[tls]}" ]; then
       found+=("$host: the node has tls = ${fact[$host tls]}; hosts.sh cannot change that for an existing cluster, see docs/security.md")
+    elif [[ -n ${fact[$host fixed]:-} && ${fact[$host fixed]} != "$(fixed_settings)" ]]; then
+      found+=("$host: cluster, client-port and peer-port cannot change; the node has ${fact[$host fixed]//:/, }")
     elif [[ ${setting[tls]} = on && ! -f $state/certs/ca.key ]]; then
       found+=("$host: the node has certificates, but their CA is not in $state/certs; bring that directory back")
     fi
   done
   [ ${#found[@]} -eq 0 ] || { printf '%s\n' "${found[@]}" >&2; fail "nothing was changed"; }
+}
+
+is_downgrade() {  # HOST
+  [[ -n ${package:-} && -n ${fact[$1 version]:-} ]] && dpkg --compare-versions "$package_version" lt "${fact[$1 version]}"
 }
 
 check_architecture() {  # HOST...
@@ -115,6 +124,7 @@ print_node_config() {  # HOST
 send_config() {  # HOST
   local files=$work/files-$1
   mkdir -p "$files"
+  fixed_settings >"$files/fixed-settings"
   print_node_config "$1" >"$files/decreed.toml"
   print_client_config "$(endpoints "${hosts[@]}")" /etc/decree node >"$files/client.toml"
   if [ "${setting[tls]}" = on ]; then

@@ -1,6 +1,7 @@
 #include "rpc/monitoring/cluster_status.h"
 
 #include <algorithm>
+#include <list>
 #include <map>
 #include <utility>
 #include <vector>
@@ -50,8 +51,14 @@ json EventsToJson(const NodeSnapshot& own, Time now) {
 std::string RenderClusterStatus(const NodeSnapshot& own, PeerReports::Reports reports, Time now) {
   FillReport(own, now, *reports.insert_or_assign(own.status.node(), v1::PeerReport()).first->second);
   std::vector<const v1::NodeStatusResponse*> statuses;
+  std::list<v1::NodeStatusResponse> older;
   uint64_t newest_chosen = 0;
   for (const auto& [node, report] : reports) {
+    if (absl::IsUnimplemented(report.status())) {
+      older.emplace_back().set_node(node);
+      older.back().set_version("before 0.9.0");
+      statuses.push_back(&older.back());
+    }
     if (!report.ok()) continue;
     statuses.push_back(&report->status());
     newest_chosen = std::max(newest_chosen, report->status().chosen_index());
@@ -68,7 +75,9 @@ std::string RenderClusterStatus(const NodeSnapshot& own, PeerReports::Reports re
     if (report.ok()) {
       entry["state"] = report->readiness();
       entry["refuses_writes"] = report->status().refuses_writes();
-      entry["status"] = StatusToJson(report->status(), newest_chosen);
+      // The reports are of different moments, so comparing them would show a lag where there is none.
+      const bool is_current = report->readiness() == "ready";
+      entry["status"] = StatusToJson(report->status(), is_current ? report->status().chosen_index() : newest_chosen);
     } else {
       entry["state"] = absl::IsUnimplemented(report.status()) ? "unknown" : "unreachable";
       entry["error"] = std::string(report.status().message());

@@ -67,7 +67,7 @@ StatusOr<Plan> MakePlan(const ServerOptions& server, const BootstrapOptions& boo
   return plan;
 }
 
-// Returns the status of the most advanced member that has begun, or nothing once a majority has not begun.
+// Returns the status of the most advanced member that has begun, or nothing once all say that they have not.
 StatusOr<std::optional<v1::NodeStatusResponse>> AskMembers(const std::string& cluster, const Plan& plan) {
   if (plan.others.empty()) return std::nullopt;
   ASSIGN_OR_RETURN(
@@ -78,7 +78,6 @@ StatusOr<std::optional<v1::NodeStatusResponse>> AskMembers(const std::string& cl
     pending.reserve(plan.others.size());
     for (size_t i = 0; i < plan.others.size(); ++i) pending.push_back(client->AsyncNodeStatus(i));
     std::optional<v1::NodeStatusResponse> begun;
-    size_t not_begun = 1;
     std::vector<std::string> errors;
     for (size_t i = 0; i < pending.size(); ++i) {
       const StatusOr<v1::NodeStatusResponse> status = pending[i].Get();
@@ -87,13 +86,12 @@ StatusOr<std::optional<v1::NodeStatusResponse>> AskMembers(const std::string& cl
       } else if (status->cluster() != cluster) {
         return absl::InvalidArgumentError(StrCat("--cluster is \"", cluster, "\", but ", plan.others[i],
                                                  " belongs to \"", Printable(status->cluster(), kNameBytesMax), "\""));
-      } else if (status->cluster_id() == 0) {
-        ++not_begun;
-      } else if (!begun.has_value() || status->applied_index() > begun->applied_index()) {
+      } else if (status->cluster_id() != 0 &&
+                 (!begun.has_value() || status->applied_index() > begun->applied_index())) {
         begun = *status;
       }
     }
-    if (begun.has_value() || 2 * not_begun > plan.others.size() + 1) return begun;
+    if (begun.has_value() || errors.empty()) return begun;
     LOG_EVERY_T(INFO, 10) << "the data directory is empty; waiting for the other members: "
                           << absl::StrJoin(errors, "; ");
   }
@@ -119,8 +117,7 @@ Status ServeStatusDuring(const ServerOptions& server, const Plan& plan, const st
         call->response().set_role("follower");
         v1::Problem& problem = *call->response().add_problems();
         problem.set_code(v1::Problem::CODE_NOT_SERVING);
-        problem.set_text(
-            "the data directory is empty, and the node is waiting for a majority of the members; start them");
+        problem.set_text("the data directory is empty, and the node is waiting for the other members; start them");
         call->Finish();
       });
   RETURN_IF_ERROR(port.Bind());
@@ -153,6 +150,18 @@ Status Found(ServerOptions server, const Plan& plan, paxos::FileSystem& files) {
   return OkStatus();
 }
 
+// This process has released its port, so anything that responds there is another node.
+Status CheckAddressIsFree(const Plan& plan) {
+  ASSIGN_OR_RETURN(
+      const std::unique_ptr<Client> client,
+      Client::Create(
+          {.endpoints = {plan.self.client_address}, .timeout = kAskMembersWithin, .sessions = false, .tls = plan.tls}));
+  const StatusOr<v1::NodeStatusResponse> status = client->NodeStatus(0);
+  if (!status.ok()) return OkStatus();
+  return absl::FailedPreconditionError(
+      StrCat("n", status->node(), " is running at ", plan.self.client_address, "; give this node a --self of its own"));
+}
+
 // A learner at this address is an earlier attempt of this node, whose directory is gone too.
 Status RemoveEarlierAttempts(const Plan& plan, const v1::NodeStatusResponse& cluster) {
   ASSIGN_OR_RETURN(
@@ -169,13 +178,12 @@ Status RemoveEarlierAttempts(const Plan& plan, const v1::NodeStatusResponse& clu
 
 Status Rejoin(ServerOptions server, const Plan& plan, const v1::NodeStatusResponse& cluster, bool is_allowed,
               paxos::FileSystem& files) {
-  JoinOptions join{.endpoints = plan.others,
-                   .peer_address = plan.self.peer_address,
-                   .client_address = plan.self.client_address,
-                   .waits = true};
+  JoinOptions join{
+      .endpoints = plan.others, .peer_address = plan.self.peer_address, .client_address = plan.self.client_address};
   for (const v1::Member& member : cluster.members()) {
     if (member.voter() && member.peer_address() == join.peer_address) join.replaces = member.id();
   }
+  RETURN_IF_ERROR(CheckAddressIsFree(plan));
   if (!is_allowed) {
     return absl::FailedPreconditionError(StrCat(
         server.data,
@@ -190,7 +198,12 @@ Status Rejoin(ServerOptions server, const Plan& plan, const v1::NodeStatusRespon
   if (files.Exists(interrupted)) RETURN_IF_ERROR(files.Remove(interrupted));
   RETURN_IF_ERROR(RemoveEarlierAttempts(plan, cluster));
   server.command_tls = plan.tls;
-  return JoinCluster(server, join, files).status();
+  while (true) {
+    Status joined = JoinCluster(server, join, files).status();
+    if (!absl::IsUnavailable(joined) && !absl::IsDeadlineExceeded(joined)) return joined;
+    LOG(WARNING) << "cannot join the cluster yet: " << joined.message();
+    std::this_thread::sleep_for(kAskMembersWithin);
+  }
 }
 
 }  // namespace

@@ -5,11 +5,11 @@
 // So the node asks the other members, and meanwhile tells them that it has not begun:
 //
 //   any member has begun          join under a new id, and replace the member with this address
-//   a majority has not begun      become a founder
-//   otherwise                     ask again
+//   no member has begun           become a founder
+//   a member does not respond     ask again
 //
-// A wrong guess, as when most volumes are lost at once, is still safe: a cluster begins only when all its founders have
-// met, and a member that has begun rejects a reformatted one.
+// A majority would not be enough: two new nodes beside one that is briefly silent would found a cluster that can never
+// begin. Waiting for all costs nothing, because a cluster begins only when all its founders have met.
 
 #include "paxos/base/status.h"
 #include "rpc/server/server_options.h"

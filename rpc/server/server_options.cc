@@ -154,7 +154,7 @@ void AddStorageOptions(LayeredOptions& all, ServerOptions& options) {
                   "Interval of the scrub, which slowly rereads all files to detect corruption", Seconds(1),
                   std::chrono::hours(365 * 24));
   all.Add("backup-marker", options.backup_marker,
-          "A file that is touched after each good backup. Its time is exported as a metric")
+          "A local file that is touched after each good backup. Its time is exported as a metric")
       ->type_name("FILE");
   all.BeginGroup("Cache options");
   all.AddBytes("key-index", options.memory.key_index_bytes,
@@ -209,7 +209,7 @@ void AddRun(CLI::App& app) {
   run->formatter(std::make_shared<HelpFormat>(HelpFormat::Inherit::kAllOptions));
   run->footer(
       "Requires --data, --cluster, --members and --self. A node with an empty directory asks the other members first.\n"
-      "It founds the cluster only if a majority has not begun it. If the cluster has begun, the node joins under a\n"
+      "It founds the cluster only if none of them has begun it. If the cluster has begun, the node joins under a\n"
       "new id, and replaces the member that had its address.\n\n"
       "Example:\n"
       "  decreed run --data /var/lib/decree --cluster prod --self a:7101 \\\n"

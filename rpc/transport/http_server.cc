@@ -74,7 +74,7 @@ asio::ip::tcp FamilyOf(int fd) {
 
 }  // namespace
 
-// Except for `arriving`, only the server's thread uses this while it runs.
+// Except for the atomics, only the server's thread uses this while it runs.
 struct HttpServer::State {
   explicit State(size_t files_max) : arriving_max(files_max / 3), sessions_max(files_max - arriving_max) {}
 
@@ -83,7 +83,8 @@ struct HttpServer::State {
 
   const size_t arriving_max;
   const size_t sessions_max;
-  std::atomic<size_t> arriving{0};  // adopted, but not yet seen by the thread
+  std::atomic<size_t> arriving{0};      // adopted, but not yet seen by the thread
+  std::atomic<bool> is_stalled{false};  // new connections are closed without a wait
   asio::io_context io{1};
   HttpHandler handler;
   std::unique_ptr<asio::ssl::context> tls;
@@ -272,13 +273,15 @@ void HttpServer::Adopt(int fd, std::string client, Mode mode) {
   // Waiting slows the listener down to this thread's pace. New connections queue in the kernel meanwhile.
   constexpr int kWaitsMax = 100;
   for (int waits = 0; state_->arriving >= state_->arriving_max; ++waits) {
-    if (waits == kWaitsMax) return;
+    if (waits == kWaitsMax) state_->is_stalled = true;
+    if (state_->is_stalled) return;
     std::this_thread::sleep_for(std::chrono::milliseconds(1));
   }
   ++state_->arriving;
   asio::post(state_->io, [this, socket = std::move(socket), client = std::move(client), mode]() mutable {
     state_->Open(std::move(socket), std::move(client), mode);
     --state_->arriving;
+    state_->is_stalled = false;
   });
 }
 

@@ -47,7 +47,7 @@ class Manifests(ClusterTest):
         version = yaml.safe_load((CHART / "Chart.yaml").read_text())["appVersion"]
         self.assertEqual(version, run(BIN / "decreed", "--version").strip())
         with self.assertRaises(subprocess.CalledProcessError):
-            run(TOOLS / "helm", "template", CHART, "--set=replicas=2", stderr=subprocess.DEVNULL)
+            run(TOOLS / "helm", "template", CHART, "--set=replicas=0", stderr=subprocess.DEVNULL)
 
     def test_pods_find_each_other_before_any_is_ready(self):
         manifests = render()

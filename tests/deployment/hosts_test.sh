@@ -80,6 +80,10 @@ expect 1 "$DECREE_BIN/decree" --endpoints "$(address 1):7001" get greeting --tim
 expect 0 https 1 / && says "<title>Decree"
 expect 0 https 1 /metrics && says "^decree_last_backup_timestamp_seconds [1-9]"
 
+echo 'cluster = renamed' >>"$inventory"
+expect 1 hosts up && says "cannot change" && says "nothing was changed"
+list_hosts 1 2 3
+
 section "scheduled backups keep the last two"
 on 1 systemctl is-active --quiet decree-backup.timer
 for _ in 1 2; do sleep 1; on 1 systemctl start decree-backup; done
@@ -103,6 +107,7 @@ expect 0 hosts status && never_says "restart pending"
 [ "$(grep -c '+next' "$work/out")" -eq 3 ] || fail "not all were upgraded"
 on 3 grep -q requests-max /etc/decree/decreed.toml
 section "a downgrade, and new certificates"
+expect 1 hosts upgrade && says "To downgrade, give the package"
 expect 0 hosts upgrade "$PACKAGE"
 expect 0 hosts renew-certs
 cmp <(on 1 cat /etc/decree/node.crt) "$inventory.state"/certs/node-10.86.0.11-*.crt
@@ -129,7 +134,7 @@ expect 1 hosts restart && says "nothing was changed"
 "$here/lab.sh" boot 3
 await decree health
 on 3 systemctl stop decreed
-on 3 find /var/lib/decree -mindepth 1 -delete
+on 3 rm -r /var/lib/decree
 expect 1 hosts up && says "replace HOST"
 expect 0 hosts replace "$(address 3)" && says "in place of n3"
 expect 0 hosts backup "$work/prod.backup" && says "sound"
@@ -153,11 +158,13 @@ for _ in 1 2; do expect 0 hosts replace "$(address 4)" "$(address 1)"; done
 list_hosts 1 2 5 6 7 8
 for _ in 1 2; do expect 0 hosts add "$(address 2)"; done
 for _ in 1 2; do expect 0 hosts remove "$(address 5)"; done
+expect 1 hosts up --wait 10 && says "10.86.0.15 is no longer a member"
 list_hosts 1 2 6 7 8
 expect 0 hosts upgrade "$NEXT_PACKAGE"
 stop_load
 expect 0 hosts decree upgrade finish
 await decree health
+expect 1 hosts upgrade "$PACKAGE" && says "cannot run" && never_says "install decree"
 expect 0 decree member list
 [ "$(grep -c yes "$work/out")" -eq 5 ] || fail "not five voters"
 on 5 test -e /var/lib/decree/log/identity

@@ -61,7 +61,7 @@ need_debs() {
   rm -rf "$next"
   dpkg-deb -R "$PACKAGE" "$next"
   install -s "$DECREE_BIN/next_decreed" "$next/usr/bin/decreed"
-  sed -i '/^Version:/s/$/+next/' "$next/DEBIAN/control"
+  sed -i -e '/^Version:/s/$/+next/' -e '/^Provides:/s/= /= 1/' "$next/DEBIAN/control"
   echo "# An option of the next version." >>"$next/etc/decree/decreed.toml"
   dpkg-deb -Zgzip -z1 -b "$next" "$NEXT_PACKAGE" >/dev/null
   export PACKAGE NEXT_PACKAGE

@@ -1,4 +1,4 @@
-# 1, 3, 4, 5 or 7. Raising it adds members. Before you lower it, remove the last pods' members with `decree member remove`.
+# A new cluster has 1, 3, 4, 5 or 7. Raising it adds members; before you lower it, run `decree member remove`.
 replicas: 3
 
 image:

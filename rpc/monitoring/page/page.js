@@ -148,7 +148,7 @@ function drawMember(member, leader) {
   done.style.width = `${Math.min(100, (100 * part) / Math.max(whole, 1))}%`;
   card.append(make("dl", {}, ...facts([
     ["Chosen", count(status.chosen_index)], ["Applied", count(status.applied_index)], ["Lag", count(status.lag)],
-    ["Store", bytes(status.store_bytes)], ["Log", bytes(status.log_bytes)], ["Disk free", bytes(status.disk_free_bytes)],
+    ["Store on disk", bytes(status.store_bytes)], ["Log", bytes(status.log_bytes)], ["Disk free", bytes(status.disk_free_bytes)],
     ["Version", status.version], ["Uptime", duration(status.uptime_ms)],
     snapshot ? ["Snapshot", `${bytes(part)} of ${bytes(whole)}`] : ["Connections", count(status.clients.connections)],
   ])));
@@ -178,8 +178,21 @@ function drawPlot(id, series, seconds, format, least) {
        make("div", {class: "axis"}, make("span", {}, `${duration(seconds * 1000)} ago`), make("span", {}, "now")));
 }
 
-function drawPlots({activity, members}) {
-  const minutes = Math.ceil(Math.max(1, ...members.map((member) => member.status?.uptime_ms ?? 0)) / 6e4);
+// The activity as of the last time that every member reported.
+let complete = null;
+
+// A member that has failed takes its history with it, just when that is of interest.
+function withLostHistory({activity, members}) {
+  if (members.every((member) => member.status)) complete = {activity, at: performance.now()};
+  if (complete === null) return activity;
+  const elapsed = Math.round((performance.now() - complete.at) / 1000);
+  return Object.fromEntries(Object.entries(activity).map(([name, values]) =>
+    [name, values.map((value, second) => complete.activity[name][second + elapsed] ?? value)]));
+}
+
+function drawPlots(data) {
+  const activity = withLostHistory(data);
+  const minutes = Math.max(1, ...data.members.map((member) => Math.floor((member.status?.uptime_ms ?? 0) / 6e4)));
   const seconds = Math.min(activity.reads.length, 60 * minutes);
   drawPlot("rates", [["reads", "second", activity.reads], ["writes", "accent", activity.writes], ["errors", "bad", activity.errors]],
            seconds, count, 10);

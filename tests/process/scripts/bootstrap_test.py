@@ -51,20 +51,25 @@ class Bootstrap(ClusterTest):
         self.await_ready(4)
         wait_for(lambda: self.voters(2) == [2, 3, 4, 5])
 
-    def test_does_not_found_while_the_others_are_down(self):
-        self.start_cluster()
-        self.stop(2)
-        self.stop(3)
-        self.lose_volume(1)
-        self.run_node(1)
-        wait_for(lambda: "waiting for the other members" in self.log(1))
-        self.assertFalse(self.is_formatted(1))
-        self.assertEqual(self.stop(1), 0)
-        self.run_node(1)
+    def test_does_not_found_while_a_member_is_down(self):
+        self.start_cluster(count=1)
+        self.stop(1)
         self.run_node(2)
+        wait_for(lambda: "waiting for the other members" in self.log(2))
         self.run_node(3)
-        self.await_ready(1)
-        self.assertEqual(self.status(1)["node"], 4)
+        wait_for(lambda: "waiting for the other members" in self.log(3))
+        self.assertFalse(self.is_formatted(2) or self.is_formatted(3))
+        self.assertEqual(self.stop(2), 0)
+        self.run_node(2)
+        self.run_node(1)
+        self.await_ready(2, 3)
+        wait_for(lambda: self.voters(1) == [1, 2, 3])
+
+    def test_does_not_replace_a_running_member(self):
+        self.start_cluster()
+        self.run_node(4, f"--self={self.peer_address(2)}", f"--listen-client={self.client_address(4)}")
+        self.assertEqual(self.nodes[4].wait(60), 1)
+        self.assertIn("n2 is running at", self.log(4))
 
     def test_survives_a_second_loss_while_it_catches_up(self):
         self.start_cluster(*SHORT_LOG)

@@ -31,7 +31,7 @@ rejects '-Fconfig@host' "not a user name"
 rejects '$(false)' "not a host name"
 echo "# nothing" >"$work/inventory"
 expect 2 hosts up && says "lists no hosts"
-expect 2 hosts up now && says "does not take"
+expect 2 hosts up now && says "wrong number"
 
 printf 'tls = "off"  # for now\n\n\tadmin@one address=10.0.0.1 \nfd00::2' >"$work/clean"
 for save in cat 'sed s/$/\r/' 'sed 1s/^/\xef\xbb\xbf/' 'iconv -t UTF-16' 'tr \n \r'; do
@@ -52,7 +52,6 @@ expect 1 "$top/deploy/scheduled_backup.sh" "$backups" 1
 stand_in decree '[ "$2" = --verify ] || echo data >"$2"'
 expect 0 "$top/deploy/scheduled_backup.sh" "$backups" 2
 [[ $(cd "$backups" && echo *) = decree-2*Z.backup" decree-2999.backup last-good" ]] || fail "the wrong backups were kept"
-truncate -s 1T "$backups/decree-2999.backup"
-stand_in df 'echo 1000000'
-expect 1 "$top/deploy/scheduled_backup.sh" "$backups" 2 && says "free some space"
+stand_in df 'echo 1'
+[[ $("$top/deploy/scheduled_backup.sh" "$backups" 2 2>&1) = *"half of the free space"* ]] || fail "the backup may fill the disk"
 echo "all as expected"
