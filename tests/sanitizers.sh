@@ -16,7 +16,7 @@ instrument() {  # DIRECTORY SANITIZERS TARGET...
 }
 
 "$top/deploy/packages.sh" --tests || exit 77
-"$top/deploy/build.sh" -DDECREE_TESTS=ON cluster_test
+"$top/deploy/build.sh" -DDECREE_TESTS=ON cluster_test decree
 instrument "$address" address,undefined \
   paxos_base_test paxos_core_test paxos_fs_test paxos_log_test paxos_node_test kv_test rpc_test bench_test support_test \
   decree-sim decree-scenario
@@ -42,6 +42,8 @@ export DECREED=$thread/bin/decreed DECREED_MEMORY=64GiB
 timeout 600 "$build/bin/cluster_test" --gtest_brief=1 \
   --gtest_filter='HandOverTest.*:StandardServicesTest.*:ClusterTest.Sigterm*:SessionTest.Old*:RangeTest.Pages*:TransactionTest.A*:PipelineTest.*:-HandOverTest.*AtOnce' ||
   failed=1
+PYTHONPATH=$top/tests/process/support DECREE_BIN=$build/bin timeout 600 "$top/tests/process/scripts/http_test.py" \
+  Server Probes.test_without_a_quorum Probes.test_during_shutdown || failed=1
 if compgen -G "$reports/report*" >/dev/null; then
   cat "$reports"/report*
   failed=1

@@ -37,11 +37,11 @@ for n in 1 2 3 4 5; do
   echo "10.86.0.$n n$n" >>"$work/hosts"
   buildah from --name "$n" localhost/decree >/dev/null
 done
-inside() {  # N [OPTION...] -- COMMAND...
-  nsenter "--net=/run/netns/n$1" buildah --root "$work/storage" --runroot "$work/run" --storage-driver overlay run \
+options=()
+inside() {  # N COMMAND...
+  nsenter "--net=/run/netns/n$1" buildah --root "$work/storage" --runroot "$work/run" --storage-driver overlay run --no-hosts \
     --volume "$work/volume$1:/var/lib/decree" --volume "$work/hosts:/etc/hosts:ro" "${options[@]}" "$1" "${@:2}"
 }
-options=()
 start() {  # N [COMPOSE_JSON]
   local options=()
   [ $# -eq 1 ] || mapfile -t options < <(query "$2" "f'--env={k}={v}' for k, v in data['services']['n$1']['environment'].items()")
