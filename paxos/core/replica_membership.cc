@@ -189,7 +189,7 @@ void Replica::TakeConfiguration(Slot slot, const Entry& entry, Time now, Output&
     RARE_CASE("a node that stood or led found that it has no vote any more");
     return StepDown("no_vote", now, out);
   }
-  proposer_.OnConfiguration(configuration_, chosen_index(), acceptor_, now, outbox_);
+  proposer_.OnConfiguration(configuration_, chosen_index(), acceptor_, log_time_, now, outbox_);
   if (!leadership_ || proposer_.state() == Proposer::State::kProposing) return;
   // Nothing is in flight behind a change of configuration, so a transfer need not wait any longer.
   if (leadership_->IsTransferring()) return HandOver(now, out);

@@ -83,18 +83,16 @@ void Proposer::StartProposing(const Configuration& configuration, Slot chosen_in
   CHECK(MayPropose(configuration, chosen_index));
   state_ = State::kProposing;
   prepare_again_at_ = kTimeNever;
-  log_time_base_ = std::max(log_time_base_, log_time);
-  for (const auto& [slot, vote] : phase1_.votes()) {
-    log_time_base_ = std::max(log_time_base_, vote.entry->log_time);
-  }
-  led_since_ = now;
   pace_.Reset();
   phase2_.Start(ballot_);
-  Plan(configuration, chosen_index, acceptor);
+  Plan(configuration, chosen_index, acceptor, log_time, now);
 }
 
-void Proposer::Plan(const Configuration& configuration, Slot chosen_index, const Acceptor& acceptor) {
+void Proposer::Plan(const Configuration& configuration, Slot chosen_index, const Acceptor& acceptor, LogTime log_time,
+                    Time now) {
   CHECK(phase1_.IsComplete(configuration, chosen_index));
+  log_time_base_ = log_time;
+  led_since_ = now;
   recovery_.clear();
   barrier_ = kNoSlot;
   is_planned_ = true;
@@ -109,6 +107,7 @@ void Proposer::Plan(const Configuration& configuration, Slot chosen_index, const
     const bool is_chosen = own != nullptr && own->chosen;
     const EntryPtr entry = is_chosen ? own->entry : ValueFor(slot);
     if (entry == nullptr) continue;
+    log_time_base_ = std::max(log_time_base_, entry->log_time);
     if (!is_chosen) {
       if (entry->proposer != ballot_) RARE_CASE("a new leader proposed values again");
       if (entry->proposer == ballot_ && slot < highest) RARE_CASE("a new leader closed holes with no-ops");
@@ -143,11 +142,11 @@ EntryPtr Proposer::ValueFor(Slot slot) const {
 }
 
 void Proposer::OnConfiguration(const Configuration& configuration, Slot chosen_index, const Acceptor& acceptor,
-                               Time now, Outbox& outbox) {
+                               LogTime log_time, Time now, Outbox& outbox) {
   if (state_ == State::kIdle) return;
   CHECK_EQ(phase2_.slots(), 0u) << "in flight behind a change of configuration";
   if (state_ == State::kProposing && phase1_.IsComplete(configuration, chosen_index)) {
-    return Plan(configuration, chosen_index, acceptor);
+    return Plan(configuration, chosen_index, acceptor, log_time, now);
   }
   state_ = State::kPreparing;
   is_planned_ = false;

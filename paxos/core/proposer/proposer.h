@@ -58,8 +58,8 @@ class Proposer {
                       Time now);
   // The chosen index reached a barrier, so another configuration governs what follows. Goes on if
   // enough promises are at hand for it, else prepares again under the same ballot.
-  void OnConfiguration(const Configuration& configuration, Slot chosen_index, const Acceptor& acceptor, Time now,
-                       Outbox& outbox);
+  void OnConfiguration(const Configuration& configuration, Slot chosen_index, const Acceptor& acceptor,
+                       LogTime log_time, Time now, Outbox& outbox);
   // Gives the next slot to another configuration, ahead of the commands that wait, or steady writes would starve it.
   // Requires HasRecovered, and that it takes commands.
   void ProposeConfiguration(const Configuration& configuration, Time now);
@@ -101,7 +101,10 @@ class Proposer {
   LogTime LogTimeAt(Time now) const;
 
  private:
-  void Plan(const Configuration& configuration, Slot chosen_index, const Acceptor& acceptor);
+  // Also restarts log time from the chosen entries and those that are proposed again. Any other stamp may be far ahead,
+  // and a jump of log time would expire leases early.
+  void Plan(const Configuration& configuration, Slot chosen_index, const Acceptor& acceptor, LogTime log_time,
+            Time now);
   // How far beyond what phase 1 has found former leaders may have proposed. None of it may come to light behind what
   // is new now: log time would jump, and a change of the members undo one that it did not know.
   uint64_t UnseenSlots(Slot chosen_index, const Acceptor& acceptor) const;

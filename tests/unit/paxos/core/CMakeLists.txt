@@ -22,6 +22,7 @@ decree_test(NAME paxos_core_test LABEL unit
     learner/snapshot_fetch_test.cc
     learner/state_comparison_test.cc
     learner/supply_test.cc
+    log_time_test.cc
     member_changes_test.cc
     paper_rules_test.cc
     proposer/command_queue_test.cc
