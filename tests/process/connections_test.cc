@@ -98,7 +98,9 @@ TEST_F(ConnectionsTest, ThatSayNothingAreClosed) {
   silent.emplace_back(cluster_.Endpoint(node), 50);
   silent.emplace_back(cluster_.PeerAddress(node), 20);
   const v1::NodeStatusResponse status = cluster_.StatusOf(node);
-  EXPECT_GE(status.client_connections(), 51u);
+  // A connection counts only once its protocol is known.
+  EXPECT_GE(status.client_connections(), 1u);
+  EXPECT_EQ(silent.front().CountClosed(), 0u);
   EXPECT_LT(status.client_connections(), status.client_connections_max());
   EXPECT_GE(status.client_calls(), 1u);
   EXPECT_LT(status.client_calls(), status.client_calls_max());

@@ -48,7 +48,11 @@ TEST(StateTest, AReplicaThatDiffersServesNothingUntilItIsPutRight) {
   cluster.AwaitLeader();
   const auto client = cluster.NewClient(Seconds(20));
   // So much that LevelDB writes tables; what is in its buffer is gone when a node ends.
-  for (int i = 0; i < 40; ++i) ASSERT_TRUE(client->Put("k", std::string(1 << 20, 'v')).ok());
+  for (int i = 0; i < 40; ++i) {
+    ASSERT_TRUE(client->Put("k", std::string(1 << 20, 'v')).ok());
+    // A node that fell behind the short log would need a snapshot, and could then not decide whose state is wrong.
+    ASSERT_TRUE(cluster.AwaitAgreement());
+  }
   const std::string store = cluster.DataDirectory(3) + "/store";
   const auto restart = [&](const auto& change) {
     cluster.Signal(3, SIGTERM);
