@@ -51,10 +51,10 @@ def passes(root, *command):
 
 
 class ClangTidy:
-    """Checks one file at a time, headers included, and remembers each input that passed."""
+    """Checks a header with its source file, or else alone, and remembers each input that passed."""
 
-    def __init__(self, root, build, cache):
-        self.root, self.build, self.cache = root, build, cache
+    def __init__(self, root, build, cache, names):
+        self.root, self.build, self.cache, self.names = root, build, cache, names
         self.entries = json.loads((build / "compile_commands.json").read_text())
         self.version = subprocess.check_output(["clang-tidy", "--version"]).split(b"Host CPU")[0]
         cache.mkdir(parents=True, exist_ok=True)
@@ -77,12 +77,17 @@ class ClangTidy:
 
     def check(self, name):
         path = self.root / name
+        sibling = Path(name).with_suffix(".cc" if path.suffix == ".h" else ".h")
+        is_pair = str(sibling) in self.names and f'/{path.stem}.h"' in path.with_suffix(".cc").read_text()
+        if is_pair and path.suffix == ".h":
+            return True
+        options = ["--quiet", "--warnings-as-errors=*"] + [f"--header-filter=/{sibling}$"] * is_pair
         flags = self.flags_for(path)
         marker = self.cache / self.cache_key(path, flags)
         if marker.exists():
             return True
         print(f"clang-tidy {name}", flush=True)
-        if not passes(self.root, "clang-tidy", "--quiet", "--warnings-as-errors=*", path, "--", *flags):
+        if not passes(self.root, "clang-tidy", *options, path, "--", *flags):
             return False
         marker.touch()
         return True
@@ -92,7 +97,7 @@ def main(root, build, cache):
     files = files_to_check(root)
     typed = [name for name in files["python"] if not name.startswith("tests/")]
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        results = list(pool.map(ClangTidy(root, build, cache).check, files["c++"]))
+        results = list(pool.map(ClangTidy(root, build, cache, files["c++"]).check, files["c++"]))
     for command, names in (
         (["shellcheck", "--external-sources"], files["shell"]),
         (["ruff", "check", "--no-cache"], files["python"]),

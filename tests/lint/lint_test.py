@@ -54,6 +54,11 @@ class LintTest(unittest.TestCase):
         self.write("tests/untyped.py", FINDINGS["bench/untyped.py"][0])
         self.lint(0)
 
+    def test_a_header_is_checked_with_its_source_file(self):
+        self.write("kv/bad.h", FINDINGS["kv/bad.h"][0])
+        self.write("kv/bad.cc", '#include "kv/bad.h"\n')
+        self.assertIn("modernize-use-nullptr", self.lint(1))
+
     def test_rejects_an_exempt_file_that_is_gone(self):
         self.write("tests/lint/exempt.txt", "kv/moved.cc\n")
         self.assertIn("kv/moved.cc", self.lint(1))
