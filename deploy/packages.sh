@@ -5,7 +5,7 @@
 #   --fuzz    also those for the tests and the fuzzers
 #   --lint    also those for the linters
 #   --bench   also those for the benchmark scripts
-#   --package, --monitoring, --hosts, --containers
+#   --package, --etcd, --monitoring, --hosts, --containers
 #             also those for building .deb files, or for that part of the tests
 set -euo pipefail
 
@@ -24,6 +24,7 @@ case ${1:-} in
   --lint) packages+=(clang clang-tidy shellcheck mypy python3-venv) ;;
   --bench) packages+=(python3 strace) ;;
   --package) packages+=(dpkg-dev file) ;;
+  --etcd) packages+=("${for_tests[@]}" etcd-client python3-etcd3 python3-etcd patroni postgresql maven default-jdk-headless) ;;
   --monitoring) packages+=(python3 chromium chromium-driver fonts-dejavu-core) ;;
   --hosts) packages+=(dpkg-dev file lintian debootstrap systemd-container iproute2 openssh-client git curl) ;;
   --containers) packages+=(buildah debootstrap iproute2 python3-yaml) ;;

@@ -85,6 +85,11 @@ echo "node $leader has applied slot $mine, like the others"
 compare "${endpoints[leader - 1]}" --read stale
 decree status
 
+step "8. Watch a key expire, and run a command under a lock"
+revision=$(decree put quickstart/session "gone in 2 s" --ttl 2s | grep -o 'revision [0-9]*')
+decree watch quickstart/session --from "${revision#* }" --count 2
+decree lock quickstart/lock -- sh -c 'echo "holding the lock, with fencing token $DECREE_TOKEN"'
+
 step "The cluster is running. What to try next:"
 cat <<TEXT
   export PATH=$DECREE_BIN:\$PATH DECREE_ENDPOINTS=$DECREE_ENDPOINTS

@@ -20,6 +20,8 @@ add_library(decree_kv STATIC
   keys/overlay.cc
   keys/record_cache.cc
   keys/stored_heads.cc
+  leases/lease_operations.cc
+  leases/lease_table.cc
   legacy_store.cc
   operations/comparison.cc
   operations/draft.cc
@@ -51,6 +53,8 @@ add_library(decree_kv STATIC
   transaction_check.cc
   transaction_query.cc
   view.cc
+  watch/change_ring.cc
+  watch/event_page.cc
 )
 add_library(decree::kv ALIAS decree_kv)
 target_link_libraries(decree_kv PUBLIC decree::kv_limits decree::paxos_fs decree_proto

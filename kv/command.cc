@@ -19,6 +19,24 @@ bool IsWellFormed(const v1::OpenSessionOperation& open) {
   return owner_bytes > 0 && owner_bytes <= kOwnerBytesMax && FromWire(open.limits()).has_value();
 }
 
+Status CheckOperation(const v1::PutOperation& put) {
+  RETURN_IF_ERROR(CheckKey(put.key()));
+  if (put.keep_value() && !put.value().empty())
+    return absl::InvalidArgumentError("give a value or keep_value, not both");
+  if (put.keep_lease() && put.lease() != 0) return absl::InvalidArgumentError("give a lease or keep_lease, not both");
+  return CheckValue(put.value());
+}
+
+Status CheckOperation(const v1::GrantLeaseOperation& grant) {
+  if (grant.ttl_ms() >= kLeaseTtlMinMs && grant.ttl_ms() <= kLeaseTtlMaxMs) return OkStatus();
+  return absl::InvalidArgumentError(
+      StrCat("the TTL is ", grant.ttl_ms(), " ms; it must be from ", kLeaseTtlMinMs, " to ", kLeaseTtlMaxMs, " ms"));
+}
+
+Status CheckOperation(const v1::LeaseIds& ids) {
+  return CheckAtMost("the number of leases", ids.leases().size(), kLeasesPerCommandMax);
+}
+
 Status CheckOperation(const v1::CompareAndSwapOperation& swap) {
   RETURN_IF_ERROR(CheckKey(swap.key()));
   RETURN_IF_ERROR(CheckValue(swap.value()));
@@ -60,7 +78,7 @@ Status CheckOperation(const v1::CounterOperation& counter) {
 Status CheckOperation(const v1::AppendOperation& append) {
   RETURN_IF_ERROR(CheckKey(append.key()));
   RETURN_IF_ERROR(CheckValue(append.suffix()));
-  return CheckAtMost("length_max", append.length_max(), kValueBytesMax);
+  return CheckAtMost("length_max", append.length_max(), kBaseValueBytesMax);
 }
 
 Status CheckOperation(const v1::RangeOperation& range) {
@@ -71,7 +89,9 @@ Status CheckOperation(const v1::RangeOperation& range) {
 Status CheckInTransaction(const v1::Command& operation) {
   if (operation.has_get()) return CheckKey(operation.get().key());
   if (operation.has_range()) return CheckOperation(operation.range());
-  if (DoesSomethingToKeys(operation)) return CheckCommand(operation);
+  if (operation.delete_range().partial())
+    return absl::InvalidArgumentError("a delete in a transaction cannot be partial");
+  if (DoesSomethingToKeys(operation) && !IsLeaseCommand(operation)) return CheckCommand(operation);
   return absl::InvalidArgumentError("the operation is of no kind that is known here");
 }
 
@@ -98,8 +118,7 @@ Status CheckCommand(const v1::Command& command) {
   if (command.has_guard()) RETURN_IF_ERROR(CheckGuard(command.guard()));
   switch (command.operation_case()) {
     case v1::Command::kPut:
-      RETURN_IF_ERROR(CheckKey(command.put().key()));
-      return CheckValue(command.put().value());
+      return CheckOperation(command.put());
     case v1::Command::kDelete:
       return CheckKey(command.delete_().key());
     case v1::Command::kCompareAndSwap:
@@ -114,6 +133,13 @@ Status CheckCommand(const v1::Command& command) {
       return CheckOperation(command.append());
     case v1::Command::kTxn:
       return CheckOperation(command.txn());
+    case v1::Command::kGrantLease:
+      return CheckOperation(command.grant_lease());
+    case v1::Command::kRenewLeases:
+      return CheckOperation(command.renew_leases());
+    case v1::Command::kExpireLeases:
+      return CheckOperation(command.expire_leases());
+    case v1::Command::kRevokeLease:
     case v1::Command::kOpenSession:
     case v1::Command::kCloseSession:
     case v1::Command::kSettle:
@@ -139,6 +165,8 @@ bool IsWellFormed(const v1::Command& command) {
       return !in_session && IsWellFormed(command.open_session());
     case v1::Command::kCompact:
     case v1::Command::kJump:
+    case v1::Command::kRenewLeases:
+    case v1::Command::kExpireLeases:
       return !in_session;
     case v1::Command::kCloseSession:
       return in_session;
@@ -151,7 +179,8 @@ bool IsWellFormed(const v1::Command& command) {
 
 bool MayAddToKeys(const v1::Command& command) {
   const auto adds = [](const v1::Command& write) {
-    return write.has_put() || write.has_compare_and_swap() || write.has_counter() || write.has_append();
+    return write.has_put() || write.has_compare_and_swap() || write.has_counter() || write.has_append() ||
+           write.has_grant_lease();
   };
   return command.has_txn() ? HasOperation(command.txn(), adds) : adds(command);
 }
@@ -162,12 +191,19 @@ bool DoesSomethingToKeys(const v1::Command& command) {
     case v1::Command::kCloseSession:
     case v1::Command::kSettle:
     case v1::Command::kCompact:
+    case v1::Command::kRenewLeases:
+    case v1::Command::kExpireLeases:
     case v1::Command::kJump:
     case v1::Command::OPERATION_NOT_SET:
       return false;
     default:
       return true;
   }
+}
+
+bool IsLeaseCommand(const v1::Command& command) {
+  return command.has_grant_lease() || command.has_revoke_lease() || command.has_renew_leases() ||
+         command.has_expire_leases();
 }
 
 uint64_t RequestHash(v1::Command& command) {

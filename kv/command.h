@@ -22,6 +22,8 @@ std::optional<v1::Command> ParseCommand(std::string_view bytes);
 bool IsWellFormed(const v1::Command& command);
 // Whether the command reads or changes keys. Sessions keep the answers to such commands.
 bool DoesSomethingToKeys(const v1::Command& command);
+// Whether it grants, renews, revokes or expires leases.
+bool IsLeaseCommand(const v1::Command& command);
 // Whether it may add to the keys and values that there are. The others give room back, or need next to none.
 bool MayAddToKeys(const v1::Command& command);
 // A hash of the operation without its session and number; never 0. Leaves the command unchanged.

@@ -11,7 +11,9 @@
 namespace decree::kv {
 
 inline constexpr size_t kKeyBytesMax = 4 << 10;
-inline constexpr size_t kValueBytesMax = 1 << 20;
+inline constexpr size_t kValueBytesMax = 3 << 19;
+// The limit below feature level 7. Appends keep it at every level, so that old commands replay with the same result.
+inline constexpr size_t kBaseValueBytesMax = 1 << 20;
 
 // The budget of one request: how many keys it may delete, sort or return, and how many bytes these and their values
 // may have. A single key is within it whatever its size.
@@ -23,6 +25,12 @@ inline constexpr size_t kComparesMax = 128;
 inline constexpr size_t kOperationsMax = 128;
 inline constexpr size_t kDepthMax = 4;
 inline constexpr size_t kTransactionBytesMax = 2 << 20;
+
+inline constexpr size_t kLeasesMax = 200'000;
+inline constexpr size_t kLeaseTtlMinMs = 1000;
+inline constexpr size_t kLeaseTtlMaxMs = 9'000'000'000'000;
+// The most leases that one command renews or expires.
+inline constexpr size_t kLeasesPerCommandMax = 10'000;
 
 // A limit that a request may lower; 0 leaves it at `most`.
 constexpr size_t LimitOf(size_t asked, size_t most) { return asked == 0 || asked > most ? most : asked; }

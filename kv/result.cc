@@ -27,6 +27,7 @@ void PutDetail(std::string& out, const v1::CommandResult& result) {
     PutU64(out, static_cast<uint64_t>(result.numbers().after()));
   } else if (result.has_range()) {
     PutU32(out, result.range().keys());
+    out += result.range().next();
   } else if (result.has_guard_key()) {
     PutU64(out, result.guard_key().mod_revision());
   } else if (result.has_txn()) {
@@ -34,6 +35,10 @@ void PutDetail(std::string& out, const v1::CommandResult& result) {
   } else if (result.has_listing()) {
     PutU32(out, result.listing().count());
     PutString(out, result.listing().next());
+    if (result.listing().total() != 0) PutU32(out, result.listing().total());
+  } else if (result.has_leases()) {
+    PutU64(out, result.leases().granted());
+    for (const uint64_t ttl_ms : result.leases().ttls_ms()) PutU64(out, ttl_ms);
   }
 }
 

@@ -84,6 +84,26 @@ uint64_t StateMachine::RevisionAt(paxos::LogTime time) const {
   return state_.written_at <= time ? state_.revision : times_.RevisionAt(time);
 }
 
+size_t StateMachine::RevocationWorkOf(uint64_t lease) const {
+  const LeaseRecord* const record = leases_.Find(lease);
+  return record == nullptr ? 0 : record->keys * kDeletionWork + record->key_bytes;
+}
+
+size_t StateMachine::WorkOf(const v1::Command& command) const {
+  return command.has_revoke_lease() ? RevocationWorkOf(command.revoke_lease().lease()) : kv::WorkOf(command);
+}
+
+const ChangeRing& StateMachine::RecordChanges(size_t bytes_max) {
+  return recent_.has_value() ? *recent_ : recent_.emplace(state_.revision, bytes_max);
+}
+
+ChangePtr StateMachine::ChangeFromMemory(Revision revision) const {
+  if (recent_.has_value() && recent_->Covers(revision)) return recent_->Find(revision);
+  std::optional<std::string> bytes;
+  return writes_->GetFromMemory(ChangeKey(revision), bytes) && bytes.has_value() ? DecodeRecordedChange(*bytes)
+                                                                                 : nullptr;
+}
+
 std::function<void()> StateMachine::TakeRemoval() {
   std::function<void()> work = home_->TakeRemoval();
   return work != nullptr ? work : compaction_->TakeRemoval();
@@ -120,7 +140,7 @@ Status StateMachine::GiveUp(uint64_t bytes) {
 StateMachine::StateMachine(StoreHome& home, std::shared_ptr<Store> store, std::string owner,
                            const MemoryOptions& memory, const State& state, std::string configuration,
                            RevisionTimes times, RevisionJumps jumps, std::shared_ptr<Compaction> compaction,
-                           Sessions sessions)
+                           Sessions sessions, LeaseTable leases)
     : home_(&home),
       store_(std::move(store)),
       owner_(std::move(owner)),
@@ -132,6 +152,7 @@ StateMachine::StateMachine(StoreHome& home, std::shared_ptr<Store> store, std::s
       jumps_(std::move(jumps)),
       compaction_(std::move(compaction)),
       sessions_(std::move(sessions)),
+      leases_(std::move(leases)),
       writes_(std::make_unique<StagedWrites>(*store_)),
       newest_(std::make_unique<NewestRecords>(*writes_, memory)) {}
 
@@ -158,9 +179,10 @@ StatusOr<std::unique_ptr<StateMachine>> StateMachine::Open(StoreHome& home, std:
                    RevisionJumps::Decode(store.Get(MetaKey(Meta::kRevisionJumps)).value_or(std::string())));
   ASSIGN_OR_RETURN(std::shared_ptr<Compaction> compaction, Compaction::Load(opened, state.oldest));
   ASSIGN_OR_RETURN(Sessions sessions, Sessions::Load(store));
+  ASSIGN_OR_RETURN(LeaseTable leases, LeaseTable::Load(store));
   return std::unique_ptr<StateMachine>(new StateMachine(
       home, std::move(opened), owner, memory, state, store.Get(MetaKey(Meta::kConfiguration)).value_or(std::string()),
-      std::move(times), std::move(jumps), std::move(compaction), std::move(sessions)));
+      std::move(times), std::move(jumps), std::move(compaction), std::move(sessions), std::move(leases)));
 }
 
 // ---- Applying ----
@@ -169,11 +191,14 @@ bool StateMachine::ReadAhead(const paxos::SlotCommands& slot, std::vector<std::f
   Needs needs;
   needs.keys.reserve(slot.commands.size());
   for (const std::string_view command : slot.commands) needs.Add(command);
+  std::erase_if(needs.revoked, [this](uint64_t lease) { return RevocationWorkOf(lease) == 0; });
+  for (const uint64_t lease : needs.revoked) needs.work += RevocationWorkOf(lease);
   if (!needs.ranges.empty() || needs.work >= kMuchWork) {
     if (slot.slot != state_.applied.Next()) return false;
     // Even if there is nothing to read, the node is to have a turn between any two such slots.
     reads.push_back(needs.ranges.empty() ? std::function<void()>([] {}) : ReadRangesAhead(std::move(needs.ranges)));
   }
+  if (!needs.revoked.empty()) reads.push_back(ReadLeasedKeysAhead(std::move(needs.revoked)));
   for (const Lookup& lookup : needs.keys) {
     if (IsInMemory(lookup)) continue;
     RARE_CASE("what a command needs was read ahead of it");
@@ -188,6 +213,14 @@ bool StateMachine::ReadAhead(const paxos::SlotCommands& slot, std::vector<std::f
 std::function<void()> StateMachine::ReadRangesAhead(std::vector<RangeLookup> lookups) {
   ranges_ahead_ = std::make_shared<StoredHeads>(CurrentStore().TakeSnapshot());
   return [ahead = ranges_ahead_, lookups = std::move(lookups)] { ahead->ReadAhead(lookups); };
+}
+
+std::function<void()> StateMachine::ReadLeasedKeysAhead(std::vector<uint64_t> leases) {
+  return [view = view(), leases = std::move(leases)] {
+    for (const uint64_t lease : leases) {
+      for (const std::string& key : StoredKeysOfLease(*view->snapshot(), lease)) view->CountersOf(key);
+    }
+  };
 }
 
 uint64_t StateMachine::ReadProgress() const { return ranges_ahead_ == nullptr ? 0 : ranges_ahead_->bytes_read(); }
@@ -213,6 +246,11 @@ bool StateMachine::IsInMemory(const Lookup& lookup) {
 void StateMachine::Apply(std::span<const paxos::SlotCommands> slots, std::vector<paxos::CommandAnswer>* answers) {
   Overlay overlay(*writes_, *newest_, state_.digest);
   overlay.SetAhead(TakeRangesAhead());
+  LeaseOperations leases(leases_, state_, *writes_, overlay);
+  overlay.SetObserver([this, &leases](const std::string& key, uint64_t former_lease, const KeyRecord& record) {
+    leases.MoveKey(key, former_lease, record.counters.lease);
+    if (recent_.has_value()) recent_->Add(key, record);
+  });
   last_bytes_ = 0;
   for (const paxos::SlotCommands& slot : slots) {
     CHECK_EQ(slot.slot, state_.applied.Next());
@@ -220,7 +258,8 @@ void StateMachine::Apply(std::span<const paxos::SlotCommands> slots, std::vector
     sessions_.Expire(state_.log_time, overlay);
     const uint64_t before = state_.revision;
     for (uint32_t index = 0; index < slot.commands.size(); ++index) {
-      const v1::CommandResult result = Execute(slot.commands[index], {.slot = slot.slot, .index = index}, overlay);
+      const v1::CommandResult result =
+          Execute(slot.commands[index], {{.slot = slot.slot, .index = index}, overlay, leases});
       overlay.Digest(ResultBytes(result));
       if (answers != nullptr) {
         answers->push_back({.slot = slot.slot, .index = index, .bytes = result.SerializeAsString()});
@@ -263,14 +302,20 @@ Store& StateMachine::CurrentStore() {
 
 void StateMachine::BeginCheckpoint() { CurrentStore().BeginFlush(); }
 
-v1::CommandResult StateMachine::Execute(std::string_view bytes, const Position& position, Overlay& overlay) {
+uint64_t StateMachine::Position::Number() const {
+  CHECK_LT(index, 1u << kIndexBits) << "slot " << slot;
+  return slot.value() << kIndexBits | index;
+}
+
+v1::CommandResult StateMachine::Execute(std::string_view bytes, const Context& context) {
+  Overlay& overlay = context.overlay;
   v1::CommandResult result;
   std::optional<v1::Command> command = ParseCommand(bytes);
   if (!command.has_value() || !IsWellFormed(*command)) {
     RARE_CASE("a malformed command was applied");
     result.set_refusal(v1::CommandResult::REFUSAL_MALFORMED);
   } else if (command->has_open_session()) {
-    OpenSession(*command, position, overlay, result);
+    OpenSession(*command, context.position, overlay, result);
   } else if (command->has_close_session()) {
     CloseSession(*command, overlay, result);
   } else if (command->has_compact()) {
@@ -278,9 +323,9 @@ v1::CommandResult StateMachine::Execute(std::string_view bytes, const Position& 
   } else if (command->has_jump()) {
     Jump(command->jump(), overlay, result);
   } else if (command->session() != 0) {
-    ExecuteInSession(*command, overlay, result);
+    ExecuteInSession(*command, context, result);
   } else {
-    ExecuteOnKeys(*command, overlay, result);
+    ExecuteOnKeys(*command, context, result);
   }
   // A repeated answer keeps the epoch and revision that it had the first time.
   if (result.store_epoch() == 0) Stamp(result);
@@ -292,16 +337,19 @@ void StateMachine::Stamp(v1::CommandResult& result) const {
   result.set_store_epoch(state_.epoch);
 }
 
-void StateMachine::ExecuteOnKeys(v1::Command& command, Overlay& overlay, v1::CommandResult& result) {
+void StateMachine::ExecuteOnKeys(v1::Command& command, const Context& context, v1::CommandResult& result) {
+  Overlay& overlay = context.overlay;
   if (!CheckCommand(command).ok()) return result.set_refusal(v1::CommandResult::REFUSAL_LIMIT);
   if (!PassesGuard(command, overlay, result)) return;
+  if (IsLeaseCommand(command)) return context.leases.Execute(command, context.position.Number(), result);
+  LeaseQuota leases(leases_, state_.log_time);
   Revision next{.main = state_.revision + 1};
   if (command.has_txn()) {
-    Transaction transaction(*command.mutable_txn(), overlay, next.main, result);
+    Transaction transaction(*command.mutable_txn(), overlay, leases, next.main, result);
     transaction.Run();
     transaction.Commit(overlay);
   } else {
-    KeyOperations(overlay, next, result).Execute(command);
+    KeyOperations(overlay, leases, next, result).Execute(command);
   }
   if (result.changed()) state_.revision = next.main;
 }
@@ -328,8 +376,7 @@ void StateMachine::Jump(const v1::JumpOperation& jump, Overlay& overlay, v1::Com
 
 void StateMachine::OpenSession(const v1::Command& command, const Position& position, Overlay& overlay,
                                v1::CommandResult& result) {
-  CHECK_LT(position.index, 1u << kIndexBits) << "slot " << position.slot;
-  const uint64_t session = command.open_session().id_base() + (position.slot.value() << kIndexBits | position.index);
+  const uint64_t session = command.open_session().id_base() + position.Number();
   if (sessions_.Open(session, command.open_session(), state_.log_time, overlay)) {
     result.set_session(session);
   } else {
@@ -343,7 +390,8 @@ void StateMachine::CloseSession(const v1::Command& command, Overlay& overlay, v1
   }
 }
 
-void StateMachine::ExecuteInSession(v1::Command& command, Overlay& overlay, v1::CommandResult& result) {
+void StateMachine::ExecuteInSession(v1::Command& command, const Context& context, v1::CommandResult& result) {
+  Overlay& overlay = context.overlay;
   const SessionRequest request{.session = command.session(),
                                .number = command.number(),
                                .floor = command.first_unanswered(),
@@ -353,7 +401,7 @@ void StateMachine::ExecuteInSession(v1::Command& command, Overlay& overlay, v1::
   switch (verdict) {
     case Sessions::Verdict::kNew:
       if (command.has_settle()) return Settle(command, overlay, result);
-      return ExecuteAndKeep(request, command, overlay, result);
+      return ExecuteAndKeep(request, command, context, result);
     case Sessions::Verdict::kRepeated:
       CHECK(result.ParseFromString(answer)) << "an answer of our own making";
       return;
@@ -373,10 +421,11 @@ void StateMachine::ExecuteInSession(v1::Command& command, Overlay& overlay, v1::
   }
 }
 
-void StateMachine::ExecuteAndKeep(const SessionRequest& request, v1::Command& command, Overlay& overlay,
+void StateMachine::ExecuteAndKeep(const SessionRequest& request, v1::Command& command, const Context& context,
                                   v1::CommandResult& result) {
+  Overlay& overlay = context.overlay;
   const size_t previous_bytes = sessions_.IsLegacy(request.session) ? legacy::PreviousBytes(command, overlay) : 0;
-  ExecuteOnKeys(command, overlay, result);
+  ExecuteOnKeys(command, context, result);
   Stamp(result);
   if (previous_bytes > 0) legacy::NoteBytes(previous_bytes, result);
   sessions_.Keep(request, result.SerializeAsString(), overlay);

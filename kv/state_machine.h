@@ -28,12 +28,14 @@
 #include "kv/keys/key_record.h"
 #include "kv/keys/newest_records.h"
 #include "kv/keys/overlay.h"
+#include "kv/leases/lease_operations.h"
 #include "kv/operations/needs.h"
 #include "kv/sessions/sessions.h"
 #include "kv/store/staged_writes.h"
 #include "kv/store/store.h"
 #include "kv/store/store_home.h"
 #include "kv/view.h"
+#include "kv/watch/change_ring.h"
 #include "paxos/base/ids.h"
 #include "paxos/base/state_machine.h"
 #include "paxos/base/status.h"
@@ -92,6 +94,17 @@ class StateMachine final : public paxos::StateMachine {
   // The newest revision of those known that was made at this log time or before; 0 if there is none.
   uint64_t RevisionAt(paxos::LogTime time) const;
   const RevisionJumps& jumps() const { return jumps_; }
+  const LeaseTable& leases() const { return leases_; }
+  // Like `kv::WorkOf`, and for a revocation the work of deleting the keys that the lease has now.
+  size_t WorkOf(const v1::Command& command) const;
+
+  // ---- Watches ----
+
+  // Starts to keep the changes of later revisions in memory, unless it does already. Installing a snapshot stops that.
+  const ChangeRing& RecordChanges(size_t bytes_max);
+  void StopRecordingChanges() { recent_.reset(); }
+  // Null if the change was removed, or reading it would wait for the disk.
+  ChangePtr ChangeFromMemory(Revision revision) const;
 
   // ---- Removing what compactions have let go of (history/compaction.h), and states that were replaced ----
 
@@ -107,13 +120,22 @@ class StateMachine final : public paxos::StateMachine {
   struct Position {
     paxos::Slot slot;
     uint32_t index = 0;
+
+    // Differs for any two commands.
+    uint64_t Number() const;
+  };
+  // The command being executed, and the batch that it writes to.
+  struct Context {
+    Position position;
+    Overlay& overlay;
+    LeaseOperations& leases;
   };
 
   static StatusOr<std::unique_ptr<StateMachine>> Open(StoreHome& home, std::shared_ptr<Store> store,
                                                       const std::string& owner, const MemoryOptions& memory);
   StateMachine(StoreHome& home, std::shared_ptr<Store> store, std::string owner, const MemoryOptions& memory,
                const State& state, std::string configuration, RevisionTimes times, RevisionJumps jumps,
-               std::shared_ptr<Compaction> compaction, Sessions sessions);
+               std::shared_ptr<Compaction> compaction, Sessions sessions, LeaseTable leases);
   // With all that it has.
   StateMachine(StateMachine&&) = default;
   StateMachine& operator=(StateMachine&&) = default;
@@ -121,18 +143,21 @@ class StateMachine final : public paxos::StateMachine {
   std::function<void()> ReadRangesAhead(std::vector<RangeLookup> lookups);
   // What was read ahead, after seeing to it that ranges stay cheap.
   std::shared_ptr<StoredHeads> TakeRangesAhead();
+  std::function<void()> ReadLeasedKeysAhead(std::vector<uint64_t> leases);
+  size_t RevocationWorkOf(uint64_t lease) const;
   bool IsInMemory(const Lookup& lookup);
-  v1::CommandResult Execute(std::string_view bytes, const Position& position, Overlay& overlay);
-  void ExecuteInSession(v1::Command& command, Overlay& overlay, v1::CommandResult& result);
+  v1::CommandResult Execute(std::string_view bytes, const Context& context);
+  void ExecuteInSession(v1::Command& command, const Context& context, v1::CommandResult& result);
   // Executes a request that is new in its session, and keeps its result.
-  void ExecuteAndKeep(const SessionRequest& request, v1::Command& command, Overlay& overlay, v1::CommandResult& result);
+  void ExecuteAndKeep(const SessionRequest& request, v1::Command& command, const Context& context,
+                      v1::CommandResult& result);
   void OpenSession(const v1::Command& command, const Position& position, Overlay& overlay, v1::CommandResult& result);
   void Compact(const v1::CompactOperation& compact, v1::CommandResult& result);
   void Jump(const v1::JumpOperation& jump, Overlay& overlay, v1::CommandResult& result);
   void CloseSession(const v1::Command& command, Overlay& overlay, v1::CommandResult& result);
   void Settle(const v1::Command& command, Overlay& overlay, v1::CommandResult& result);
-  // Carries out an operation on keys.
-  void ExecuteOnKeys(v1::Command& command, Overlay& overlay, v1::CommandResult& result);
+  // Carries out an operation on keys or leases.
+  void ExecuteOnKeys(v1::Command& command, const Context& context, v1::CommandResult& result);
   void Stamp(v1::CommandResult& result) const;
   std::string StoredAnswer(uint64_t session, uint64_t number) const;
   void Flush(Overlay& overlay);
@@ -151,6 +176,8 @@ class StateMachine final : public paxos::StateMachine {
   RevisionJumps jumps_;
   std::shared_ptr<Compaction> compaction_;
   Sessions sessions_;
+  LeaseTable leases_;
+  std::optional<ChangeRing> recent_;
   std::unique_ptr<StagedWrites> writes_;
   std::unique_ptr<NewestRecords> newest_;
   std::shared_ptr<const View> view_;           // null after an `Apply` until it is needed

@@ -39,7 +39,8 @@ v1::CommandResult ReadTransaction(const View& view, v1::Command command) {
   ViewKeys keys(view);
   v1::CommandResult result;
   if (PassesGuard(command, keys, result)) {
-    Transaction(*command.mutable_txn(), keys, view.state().revision + 1, result).Run();
+    LeaseQuota no_leases;
+    Transaction(*command.mutable_txn(), keys, no_leases, view.state().revision + 1, result).Run();
   }
   CHECK(!result.changed()) << "a transaction that writes was taken for a read";
   result.set_revision(view.state().revision);

@@ -26,12 +26,13 @@ if(DECREE_SANITIZE)
 endif()
 set_source_files_properties(
   ${proto_out}/decree/v1/admin.pb.cc ${proto_out}/decree/v1/backup.pb.cc ${proto_out}/grpc/health/v1/health.pb.cc
-  ${proto_out}/grpc/reflection/v1alpha/reflection.pb.cc
+  ${proto_out}/grpc/reflection/v1alpha/reflection.pb.cc ${proto_out}/etcd/admin.pb.cc ${proto_out}/etcd/election.pb.cc
+  ${proto_out}/etcd/lock.pb.cc
   PROPERTIES COMPILE_OPTIONS "${decree_cold_code}")
 
 # ---- What clients need: objects, which go into the client library as well as into the two libraries below ----
 
-generate(decree/v1/admin decree/v1/kv)
+generate(decree/v1/admin decree/v1/coordination decree/v1/kv)
 add_library(decree_api OBJECT ${messages})
 target_include_directories(decree_api SYSTEM PUBLIC ${proto_out})
 set_target_properties(decree_api PROPERTIES UNITY_BUILD OFF)  # each file names its tables alike
@@ -44,7 +45,7 @@ target_compile_options(decree_api_services PRIVATE ${decree_relocatable} ${decre
 target_link_libraries(decree_api_services PUBLIC decree_api gRPC::grpc++)
 add_dependencies(decree_api_services decree_api)
 
-install(FILES ${proto_out}/decree/v1/admin.pb.h ${proto_out}/decree/v1/kv.pb.h
+install(FILES ${proto_out}/decree/v1/admin.pb.h ${proto_out}/decree/v1/coordination.pb.h ${proto_out}/decree/v1/kv.pb.h
         DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/decree/v1 COMPONENT client)
 install(DIRECTORY decree DESTINATION ${CMAKE_INSTALL_DATADIR}/decree/proto COMPONENT client
         FILES_MATCHING PATTERN "*.proto")
@@ -67,11 +68,17 @@ add_library(decree::proto_services ALIAS decree_proto_services)
 target_compile_options(decree_proto_services PRIVATE ${decree_cold_code})
 target_link_libraries(decree_proto_services PUBLIC decree_proto decree_api_services)
 
+generate(etcd/admin etcd/election etcd/lock etcd/rpc)
+add_library(decree_proto_etcd STATIC ${messages})
+set_target_properties(decree_proto_etcd PROPERTIES UNITY_BUILD OFF)
+target_link_libraries(decree_proto_etcd PUBLIC decree_api)
+
 # What the load generator needs to call etcd and the echo server.
-generate(decree/v1/echo etcd/rpc)
-add_library(decree_proto_bench STATIC ${messages} ${services})
+generate(decree/v1/echo)
+add_library(decree_proto_bench STATIC ${messages} ${services} ${proto_out}/etcd/admin.grpc.pb.cc ${proto_out}/etcd/rpc.grpc.pb.cc)
+target_compile_options(decree_proto_bench PRIVATE ${decree_cold_code})
 set_source_files_properties(${messages} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-target_link_libraries(decree_proto_bench PUBLIC decree_api gRPC::grpc++)
+target_link_libraries(decree_proto_bench PUBLIC decree_api decree_proto_etcd gRPC::grpc++)
 
 # Runs protoc and compiles nothing, for clang-tidy.
 get_directory_property(generated_sources generated_sources)

@@ -44,6 +44,7 @@ timeout 600 "$build/bin/cluster_test" --gtest_brief=1 \
   failed=1
 PYTHONPATH=$top/tests/process/support DECREE_BIN=$build/bin timeout 600 "$top/tests/process/scripts/http_test.py" \
   Server Probes.test_without_a_quorum Probes.test_during_shutdown || failed=1
+PYTHONPATH=$top/tests/process/support DECREE_BIN=$build/bin timeout 600 "$top/tests/etcd/api_test.py" Gateway || failed=1
 if compgen -G "$reports/report*" >/dev/null; then
   cat "$reports"/report*
   failed=1

@@ -105,7 +105,7 @@ void AddOptions(CLI::App& app, rpc::LayeredOptions& shared, Arguments& arguments
       ->check(rpc::OneOf({"uniform", "zipfian", "latest"}));
   app.add_option("--keys", arguments.workload.keys, "Number of distinct keys")->capture_default_str();
   rpc::AddBytes(app, "--key-size", arguments.workload.key_bytes, "Size of each key", 16, kv::kKeyBytesMax);
-  rpc::AddBytes(app, "--value-size", arguments.workload.value_bytes, "Size of each value", 0, kv::kValueBytesMax);
+  rpc::AddBytes(app, "--value-size", arguments.workload.value_bytes, "Size of each value", 0, kv::kBaseValueBytesMax);
   app.add_flag("--preload", arguments.preload, "Write every key before the measurement");
   app.add_flag("--preload-only", arguments.preload_only, "Write every key, then exit");
   app.option_defaults()->group("Rate options");

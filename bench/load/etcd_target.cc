@@ -3,6 +3,7 @@
 #include <glog/logging.h>
 
 #include "bench/load/store_target.h"
+#include "etcd/admin.grpc.pb.h"
 #include "etcd/rpc.grpc.pb.h"
 
 namespace decree::bench {

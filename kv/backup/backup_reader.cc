@@ -5,6 +5,7 @@
 #include <glog/logging.h>
 
 #include "kv/history/revision_jumps.h"
+#include "kv/leases/lease_table.h"
 
 namespace decree::kv {
 namespace {
@@ -49,6 +50,13 @@ v1::BackupHead BackupReader::Head() const {
     wire.set_to(jump.to);
     wire.set_clock_us(jump.clock_us);
   }
+  const Status leases = VisitStoredLeases(*view_->snapshot(), [&head](uint64_t lease, const LeaseRecord& record) {
+    v1::BackupLease& wire = *head.add_leases();
+    wire.set_id(lease);
+    wire.set_ttl_ms(record.ttl_ms);
+    wire.set_deadline(record.deadline.value());
+  });
+  CHECK(leases.ok()) << leases;
   return head;
 }
 

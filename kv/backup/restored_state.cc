@@ -45,7 +45,11 @@ KeyRecord RecordOf(const v1::BackupChange& change) {
 }  // namespace
 
 RestoredState::RestoredState(StoreHome& home, StateMachine& machine, const v1::BackupHead& head)
-    : state_(StateOf(head)), jumps_(JumpsOf(head)), received_(home, machine, state_.applied, head.bytes()) {}
+    : state_(StateOf(head)), jumps_(JumpsOf(head)), received_(home, machine, state_.applied, head.bytes()) {
+  for (const v1::BackupLease& lease : head.leases()) {
+    leases_[lease.id()] = {.ttl_ms = lease.ttl_ms(), .deadline = paxos::LogTime(lease.deadline())};
+  }
+}
 
 Status RestoredState::Write(const v1::BackupChanges& changes) {
   leveldb::WriteBatch batch;
@@ -58,6 +62,8 @@ Status RestoredState::Write(const v1::BackupChanges& changes) {
       return absl::DataLossError(StrCat("a change of revision ", revision.main, " is where none can be"));
     }
     last_ = revision;
+    leased_keys_.erase(change.key());
+    if (change.lease() != 0 && !change.deleted()) leased_keys_.emplace(change.key(), change.lease());
     WriteChange(
         change.key(), record, [&](const std::string& key, const std::string& value) { batch.Put(key, value); },
         [&](const std::string& key) { batch.Delete(key); });
@@ -65,8 +71,21 @@ Status RestoredState::Write(const v1::BackupChanges& changes) {
   return received_.Write(batch);
 }
 
+Status RestoredState::WriteLeases(leveldb::WriteBatch& batch) {
+  for (const auto& [key, lease] : leased_keys_) {
+    const auto found = leases_.find(lease);
+    if (found == leases_.end()) return absl::DataLossError("a key has a lease that the backup lacks");
+    ++found->second.keys;
+    found->second.key_bytes += static_cast<uint32_t>(key.size());
+    batch.Put(LeasedKey(lease, key), "");
+  }
+  for (const auto& [lease, record] : leases_) batch.Put(LeaseKey(lease), record.Encode());
+  return OkStatus();
+}
+
 Status RestoredState::Install() {
   leveldb::WriteBatch batch;
+  RETURN_IF_ERROR(WriteLeases(batch));
   batch.Put(MetaKey(Meta::kState), EncodeState(state_));
   if (!jumps_.all().empty()) batch.Put(MetaKey(Meta::kRevisionJumps), jumps_.Encode());
   RETURN_IF_ERROR(received_.Write(batch));

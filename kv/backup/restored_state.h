@@ -3,6 +3,9 @@
 
 #include <cstdint>
 
+#include <map>
+#include <string>
+
 #include "decree/v1/backup.pb.h"
 #include "kv/history/revision_jumps.h"
 #include "kv/keys/key_codec.h"
@@ -26,10 +29,14 @@ class RestoredState {
   Status Install();
 
  private:
+  Status WriteLeases(leveldb::WriteBatch& batch);
+
   State state_;
   RevisionJumps jumps_;
   ReceivedState received_;
   Revision last_;
+  std::map<uint64_t, LeaseRecord> leases_;
+  std::map<std::string, uint64_t> leased_keys_;  // as of the last change written
 };
 
 }  // namespace decree::kv

@@ -41,7 +41,16 @@ StatusOr<std::shared_ptr<Compaction>> Compaction::Load(std::shared_ptr<Store> st
     done = {.main = reader.U64(), .sub = reader.U32()};
     if (!reader.AtEnd()) return absl::DataLossError("the store's record of its compaction is malformed");
   }
-  return std::shared_ptr<Compaction>(new Compaction(std::move(store), oldest, done, std::move(removed)));
+  const bool kept_tombstones = OldestWholeRevision(*store->TakeSnapshot(), done.main) == done.main;
+  std::shared_ptr<Compaction> compaction(new Compaction(std::move(store), oldest, done, std::move(removed)));
+  compaction->kept_tombstones_ = kept_tombstones;
+  return compaction;
+}
+
+uint64_t Compaction::OldestWholeRevision(const Store::Snapshot& snapshot, uint64_t oldest) {
+  const std::optional<std::string> done = snapshot.Get(MetaKey(Meta::kCompaction));
+  const bool is_untouched = !done.has_value() || ByteReader(*done).U64() < oldest;
+  return is_untouched || done == snapshot.Get(MetaKey(Meta::kTombstonesKept)) ? oldest : oldest + 1;
 }
 
 std::function<void()> Compaction::HandOut(std::function<void()> work) {
@@ -69,17 +78,32 @@ void Compaction::RemoveSome(uint64_t oldest) {
   size_t changes = 0;
   Store::Cursor at = snapshot->NewCursor();
   Store::Cursor older = snapshot->NewCursor();
+  const uint64_t began_in = done_.main;
+  if (began_in < oldest) RemoveKeptTombstones(at, batch);
   at.Seek(ChangeKey(done_));
   if (at.valid() && at.key() == ChangeKey(done_)) at.Next();
   for (; at.valid() && at.key() < end && bytes < kRemovalBytes && changes < kRemovalChanges; at.Next(), ++changes) {
-    bytes += at.value().size() + RemoveBefore(at, older, batch);
+    bytes += at.value().size() + RemoveBefore(at, oldest, older, batch);
   }
   if (!at.valid() || at.key() >= end) done_ = {.main = oldest, .sub = Revision::kLastSub};
+  if (done_.main != began_in) kept_tombstones_ = true;
   Write(batch);
   unseen_from_ = store_->snapshots().next();
 }
 
-uint64_t Compaction::RemoveBefore(const Store::Cursor& at, Store::Cursor& older, leveldb::WriteBatch& batch) {
+void Compaction::RemoveKeptTombstones(Store::Cursor& at, leveldb::WriteBatch& batch) {
+  const std::string last = ChangeKey(done_);
+  for (at.Seek(ChangeKey({.main = done_.main})); at.valid() && at.key() <= last; at.Next()) {
+    const KeyChange change = RequireAllButValue(at.value());
+    if (!change.record.deleted) continue;
+    batch.Delete(ToSlice(at.key()));
+    batch.Delete(SignpostKey(change.key, change.record.counters.modified));
+    removed_.Add(change.record.counters.modified, at.value().size());
+  }
+}
+
+uint64_t Compaction::RemoveBefore(const Store::Cursor& at, uint64_t oldest, Store::Cursor& older,
+                                  leveldb::WriteBatch& batch) {
   const StatusOr<KeyChange> change = DecodeKeyChange(at.value());
   CHECK(change.ok()) << change.status();
   const KeyRecord& record = change->record;
@@ -97,7 +121,7 @@ uint64_t Compaction::RemoveBefore(const Store::Cursor& at, Store::Cursor& older,
     const bool has_signpost = record.deleted || HasSignpost(record.counters.version - 1);
     remove(previous, has_signpost, SizeOf(previous, record, older));
   }
-  if (record.deleted) remove(done_, true, at.value().size());
+  if (record.deleted && done_.main < oldest) remove(done_, true, at.value().size());
   return bytes;
 }
 
@@ -132,6 +156,7 @@ void Compaction::Write(leveldb::WriteBatch& batch) {
   PutU64(done, done_.main);
   PutU32(done, done_.sub);
   batch.Put(MetaKey(Meta::kCompaction), done);
+  if (kept_tombstones_) batch.Put(MetaKey(Meta::kTombstonesKept), done);
   removed_.Write(batch);
   store_->Write(batch);
 }

@@ -2,8 +2,9 @@
 // Removes from the store what no revision that can still be read needs, and gives its room on disk back.
 //
 // A change may go when a later one of its key stands at or below the oldest revision that can be read; a deletion when
-// it stands there itself. Each change names the one before, so a walk over the new ones in their order finds all that
-// may go. Each replica does that in its own time, and goes on after a restart; the digest does not cover it.
+// it stands below that, since a watch may start there. Each change names the one before, so a walk over the new ones in
+// their order finds all that may go. Each replica does that in its own time, and goes on after a restart; the digest
+// does not cover it.
 //
 // For the applying thread, but for the work that it hands out.
 
@@ -31,6 +32,10 @@ class Compaction : public std::enable_shared_from_this<Compaction> {
   // says is malformed.
   static StatusOr<std::shared_ptr<Compaction>> Load(std::shared_ptr<Store> store, uint64_t oldest);
 
+  // The oldest revision of which the store has every change. That is `oldest`, or the next one if a version before
+  // 0.10.0 has removed its tombstones. For any thread.
+  static uint64_t OldestWholeRevision(const Store::Snapshot& snapshot, uint64_t oldest);
+
   // The store now holds a state of which this is the oldest revision.
   void SetOldest(uint64_t oldest) { oldest_ = oldest; }
   uint64_t oldest() const { return oldest_; }
@@ -52,7 +57,9 @@ class Compaction : public std::enable_shared_from_this<Compaction> {
   std::function<void()> TakeMergeOfLittered();
   void RemoveSome(uint64_t oldest);
   // Removes what a change has made superfluous, about so many bytes. `older` is moved to it.
-  uint64_t RemoveBefore(const Store::Cursor& change, Store::Cursor& older, leveldb::WriteBatch& batch);
+  uint64_t RemoveBefore(const Store::Cursor& change, uint64_t oldest, Store::Cursor& older, leveldb::WriteBatch& batch);
+  // Removes the tombstones that were kept while the revision of `done_` was the oldest.
+  void RemoveKeptTombstones(Store::Cursor& at, leveldb::WriteBatch& batch);
   void Write(leveldb::WriteBatch& batch);
 
   const std::shared_ptr<Store> store_;
@@ -61,7 +68,8 @@ class Compaction : public std::enable_shared_from_this<Compaction> {
   uint64_t littered_from_ = 0;  // the first snapshot that surely has none of those keys
   std::atomic<bool> is_under_way_{false};
   // For the work while it is under way, and else for the applying thread.
-  Revision done_;  // all changes up to here were walked over
+  Revision done_;                 // all changes up to here were walked over
+  bool kept_tombstones_ = false;  // This version has done all removal in the revision of `done_`.
   RemovedParts removed_;
   uint64_t unseen_from_ = 0;  // the first snapshot without anything that was removed
 };

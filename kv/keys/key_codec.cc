@@ -66,6 +66,9 @@ bool IsRest(Kind kind, std::string_view rest) {
       return true;
     case Kind::kMeta:
       return rest.size() == 1;
+    case Kind::kLeasedKey:
+      return rest.size() > sizeof(uint64_t);
+    case Kind::kLease:
     case Kind::kRemoved:
     case Kind::kSession:
       return rest.size() == sizeof(uint64_t);
@@ -179,6 +182,24 @@ uint64_t PartOfRemoved(std::string_view removed_key) {
   CHECK_EQ(removed_key.size(), kPrefixBytes + sizeof(uint64_t));
   return GetOrdered<uint64_t>(removed_key.substr(kPrefixBytes));
 }
+
+std::string LeaseKey(uint64_t lease) {
+  std::string out = Prefix(Kind::kLease, sizeof(lease));
+  PutOrdered(out, lease);
+  return out;
+}
+
+std::string LeasesEnd() { return EndOf(Kind::kLease); }
+
+uint64_t LeaseOf(std::string_view lease_key) { return GetOrdered<uint64_t>(lease_key.substr(kPrefixBytes)); }
+
+std::string LeasedKey(uint64_t lease, std::string_view key) {
+  std::string out = Prefix(Kind::kLeasedKey, sizeof(lease) + key.size());
+  PutOrdered(out, lease);
+  return out.append(key);
+}
+
+std::string LeasedKeysEnd() { return EndOf(Kind::kLeasedKey); }
 
 std::string MetaKey(Meta which) {
   std::string out = Prefix(Kind::kMeta, 1);

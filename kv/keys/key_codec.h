@@ -16,6 +16,8 @@ enum class Kind : char {
   kAnswers = 'a',
   kChange = 'r',
   kHead = 'h',
+  kLease = 'l',
+  kLeasedKey = 'k',
   kMeta = 'm',
   kRemoved = 'g',
   kSession = 's',
@@ -72,6 +74,14 @@ std::string RemovedEnd();
 // The part of a key made by `RemovedKey`.
 uint64_t PartOfRemoved(std::string_view removed_key);
 
+// The key of a lease's record, the end of all such records, and the id in such a key.
+std::string LeaseKey(uint64_t lease);
+std::string LeasesEnd();
+uint64_t LeaseOf(std::string_view lease_key);
+// The key of the empty record that attaches a client's key to a lease, and the end of all such records.
+std::string LeasedKey(uint64_t lease, std::string_view key);
+std::string LeasedKeysEnd();
+
 // Records that exist only once.
 enum class Meta : char {
   kCompaction = 'd',
@@ -81,6 +91,7 @@ enum class Meta : char {
   kRevisionTimes = 't',
   kSessionLimits = 'l',
   kState = 's',
+  kTombstonesKept = 'w',
 };
 std::string MetaKey(Meta which);
 

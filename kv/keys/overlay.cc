@@ -34,6 +34,7 @@ void Overlay::Change(const std::string& key, KeyRecord record) {
   WriteChange(
       key, record, [this](const std::string& written, const std::string& value) { Put(written, value); },
       [this](const std::string& removed) { Remove(removed); });
+  if (observer_ != nullptr) observer_(key, seen.counters.has_value() ? seen.counters->lease : 0, record);
   seen.is_changed = true;
   if (record.deleted) {
     seen.counters.reset();

@@ -5,6 +5,7 @@
 // Everything written is folded into the running digest, so replicas with equal digests have made the same changes.
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -36,6 +37,9 @@ class Overlay final : public WritableKeys {
   void VisitRange(const KeyRange& range, const HeadVisitor& visit) override;
   void Change(const std::string& key, KeyRecord record) override;
   void DeleteVisited(const Head& head, Revision revision) override;
+  // `observer` sees each change, with the lease that the key had before. It may write records, but not keys.
+  using Observer = std::function<void(const std::string& key, uint64_t former_lease, const KeyRecord& record)>;
+  void SetObserver(Observer observer) { observer_ = std::move(observer); }
   // Hands over what was read ahead from the store as it is now; null if nothing was.
   void SetAhead(std::shared_ptr<StoredHeads> ahead) { stored_heads_ = std::move(ahead); }
 
@@ -52,6 +56,9 @@ class Overlay final : public WritableKeys {
 
   // ----
 
+  // These write and digest a record of the store.
+  void Put(const std::string& key, const std::string& value);
+  void Remove(const std::string& key);
   // Folds a result into the digest without writing it.
   void Digest(std::string_view bytes);
   uint64_t digest() const { return digest_; }
@@ -63,9 +70,7 @@ class Overlay final : public WritableKeys {
   void Flush();
 
  private:
-  void Put(const std::string& key, const std::string& value);
   void PutUndigested(const std::string& key, const std::string& value);
-  void Remove(const std::string& key);
 
   // A key's state in the batch, as read or changed.
   struct Seen {
@@ -79,6 +84,7 @@ class Overlay final : public WritableKeys {
 
   StagedWrites& writes_;
   NewestRecords& newest_;
+  Observer observer_;
   size_t bytes_ = 0;
   uint64_t digest_;
   // Both are made when the batch's first range needs them.

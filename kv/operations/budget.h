@@ -2,6 +2,7 @@
 // How much of the state one command may read, delete or return (rule 12). It counts keys and bytes, which are the same
 // on every replica, and never blocks or cache misses.
 
+#include <algorithm>
 #include <cstddef>
 #include <string>
 
@@ -29,13 +30,14 @@ class Budget {
     if (bytes_ == 0) first_key_ = key;
     spares_single_ = spares_single_ && key == first_key_;
     bytes_ += bytes;
+    single_value_bytes_ = std::max(single_value_bytes_, bytes);
     return holds();
   }
-  bool holds() const { return keys_ <= keys_max_ && bytes_ <= (spares_single_ ? kSingleBytesMax : bytes_max_); }
+  bool holds() const { return keys_ <= keys_max_ && bytes_ <= (spares_single_ ? SingleBytesMax() : bytes_max_); }
 
  private:
   // The largest key with the largest value, met in a range and returned.
-  static constexpr size_t kSingleBytesMax = 2 * kKeyBytesMax + kValueBytesMax;
+  size_t SingleBytesMax() const { return 2 * kKeyBytesMax + single_value_bytes_; }
 
   const size_t keys_max_;
   const size_t bytes_max_;
@@ -43,6 +45,7 @@ class Budget {
   std::string first_key_;
   size_t keys_ = 0;
   size_t bytes_ = 0;
+  size_t single_value_bytes_ = kBaseValueBytesMax;  // or the largest value charged, if that is more
 };
 
 }  // namespace decree::kv

@@ -63,6 +63,7 @@ bool PassesGuard(const v1::Command& command, Keys& keys, CommandResult& result) 
   const std::optional<KeyCounters>& head = keys.CountersOf(guard.key());
   if (guard.create_revision() == (head.has_value() ? head->create_revision : 0)) return true;
   if (IsPlanted(PlantedBug::kGuardAcceptsAnyHolder) && head.has_value() && guard.create_revision() != 0) return true;
+  if (IsPlanted(PlantedBug::kGuardAcceptsMissingKey) && !head.has_value()) return true;
   result.set_refusal(CommandResult::REFUSAL_GUARD);
   if (head.has_value()) {
     CommandResult::GuardKey& found = *result.mutable_guard_key();
@@ -122,8 +123,10 @@ void KeyOperations::Execute(v1::Command& command) {
 // ---- Operations ----
 
 void KeyOperations::Put(v1::PutOperation& put) {
-  Find(put.key(), put.return_previous());
-  Set(put.key(), std::move(*put.mutable_value()));
+  const bool exists = Find(put.key(), put.return_previous()).has_value();
+  if (!exists && (put.keep_value() || put.keep_lease())) return Refuse(CommandResult::REFUSAL_KEY_NOT_FOUND);
+  if (put.keep_value()) put.set_value(keys_.ValueOf(put.key()));
+  Set(put.key(), std::move(*put.mutable_value()), put.keep_lease() ? std::nullopt : std::optional(put.lease()));
 }
 
 void KeyOperations::Delete(const v1::DeleteOperation& del) {
@@ -133,7 +136,7 @@ void KeyOperations::Delete(const v1::DeleteOperation& del) {
 void KeyOperations::CompareAndSwap(v1::CompareAndSwapOperation& swap) {
   const std::optional<KeyCounters>& head = Find(swap.key(), /*tells=*/true);
   const bool swaps = head.has_value() ? IsAsExpected(swap, *head, keys_) : swap.expected_absent();
-  if (swaps) Set(swap.key(), std::move(*swap.mutable_value()));
+  if (swaps) Set(swap.key(), std::move(*swap.mutable_value()), swap.lease());
 }
 
 void KeyOperations::CompareAndDelete(const v1::CompareAndDeleteOperation& del) {
@@ -144,12 +147,16 @@ void KeyOperations::CompareAndDelete(const v1::CompareAndDeleteOperation& del) {
 void KeyOperations::DeleteRange(const v1::DeleteRangeOperation& del) {
   std::vector<Head> heads;
   Budget budget(del);
+  const bool counts_values = !del.ignore_value_bytes() || del.return_previous();
   keys_.VisitRange(RangeOf(del), [&](const std::string& key, const KeyCounters& counters) {
-    if (!budget.Meet(key) || !budget.Charge(key, counters.value_bytes)) return false;
+    if (!budget.Meet(key) || (counts_values && !budget.Charge(key, counters.value_bytes))) {
+      if (del.partial() && !heads.empty()) result_.mutable_range()->set_next(key);
+      return false;
+    }
     heads.push_back({.key = key, .counters = counters});
     return true;
   });
-  const bool fits = budget.holds();
+  const bool fits = budget.holds() || !result_.range().next().empty();
   if (fits && del.max_create_revision() != 0) {
     std::erase_if(heads, [&](const Head& head) { return head.counters.create_revision > del.max_create_revision(); });
   }
@@ -181,7 +188,7 @@ void KeyOperations::Append(const v1::AppendOperation& append) {
   const uint32_t before = head.has_value() ? head->value_bytes : 0;
   const size_t after = before + append.suffix().size();
   result_.mutable_numbers()->set_before(before);
-  if (after > LimitOf(append.length_max(), kValueBytesMax)) return Refuse(CommandResult::REFUSAL_TOO_LONG);
+  if (after > LimitOf(append.length_max(), kBaseValueBytesMax)) return Refuse(CommandResult::REFUSAL_TOO_LONG);
   result_.mutable_numbers()->set_after(static_cast<int64_t>(after));
   if (!head.has_value()) return Set(append.key(), append.suffix());
   if (after == before) return result_.set_version(head->version);
@@ -201,12 +208,17 @@ const std::optional<KeyCounters>& KeyOperations::Find(const std::string& key, bo
   return head;
 }
 
-void KeyOperations::Set(const std::string& key, std::string value) {
+void KeyOperations::Set(const std::string& key, std::string value, std::optional<uint64_t> lease) {
+  const std::optional<KeyCounters>& before = keys_.CountersOf(key);
+  const uint64_t former_lease = before.has_value() ? before->lease : 0;
+  const CommandResult::Refusal refusal = leases_.Reserve(key, former_lease, lease.value_or(0));
+  if (refusal != CommandResult::REFUSAL_NONE) return Refuse(refusal);
   KeyCounters counters{.create_revision = next_.main,
                        .modified = TakeRevision(),
                        .version = 1,
+                       .lease = lease.value_or(former_lease),
                        .value_bytes = static_cast<uint32_t>(value.size())};
-  if (const std::optional<KeyCounters>& before = keys_.CountersOf(key)) {
+  if (before.has_value()) {
     counters.create_revision = before->create_revision;
     counters.version = before->version + 1;
   }

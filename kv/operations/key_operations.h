@@ -8,6 +8,7 @@
 
 #include "decree/v1/log.pb.h"
 #include "kv/keys/keys.h"
+#include "kv/operations/lease_quota.h"
 
 namespace decree::kv {
 
@@ -25,8 +26,8 @@ void ClearPrevious(v1::CommandResult& result);
 class KeyOperations {
  public:
   // Each change takes `next`, and raises its sub-revision. All references must outlive this object.
-  KeyOperations(WritableKeys& keys, Revision& next, v1::CommandResult& result)
-      : keys_(keys), next_(next), result_(result) {}
+  KeyOperations(WritableKeys& keys, LeaseQuota& leases, Revision& next, v1::CommandResult& result)
+      : keys_(keys), leases_(leases), next_(next), result_(result) {}
 
   // `command` is a write, but no transaction, and was checked (command.h). Values are moved out of it.
   void Execute(v1::Command& command);
@@ -43,12 +44,14 @@ class KeyOperations {
   // Notes in the result whether the key exists, and its record if the operation `tells` it. The counters are valid
   // until the key is changed.
   const std::optional<KeyCounters>& Find(const std::string& key, bool tells);
-  void Set(const std::string& key, std::string value);
+  // Without `lease`, the key keeps the one that it has.
+  void Set(const std::string& key, std::string value, std::optional<uint64_t> lease = std::nullopt);
   void Remove(const std::string& key);
   Revision TakeRevision() { return {.main = next_.main, .sub = next_.sub++}; }
   void Refuse(v1::CommandResult::Refusal refusal);
 
   WritableKeys& keys_;
+  LeaseQuota& leases_;
   Revision& next_;
   v1::CommandResult& result_;
 };

@@ -10,6 +10,7 @@ namespace decree::kv {
 std::vector<Head> List(const v1::RangeOperation& range, Keys& keys, v1::CommandResult::Listing& listing) {
   std::vector<Head> heads;
   keys.VisitRange(RangeOf(range), [&](const std::string& key, const KeyCounters& counters) {
+    if (range.with_total()) listing.set_total(listing.total() + 1);
     if (PassesFilters(range, counters)) heads.push_back({.key = key, .counters = counters});
     return !StopsAtLimit(range) || heads.size() <= range.limit();
   });

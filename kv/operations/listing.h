@@ -10,7 +10,7 @@ namespace decree::kv {
 
 // Whether the range is read only up to the first key beyond its limit.
 inline bool StopsAtLimit(const v1::RangeOperation& range) {
-  return range.limit() != 0 && !range.reverse() && range.sort() == v1::RangeOperation::SORT_KEY;
+  return range.limit() != 0 && !range.with_total() && !range.reverse() && range.sort() == v1::RangeOperation::SORT_KEY;
 }
 
 // Fills in `listing`, and returns the keys whose records are told.

@@ -17,7 +17,6 @@ namespace {
 constexpr int kKeyField = v1::PutOperation::kKeyFieldNumber;  // of every operation on one key, and of a guard
 constexpr int kNoField = 0;
 
-constexpr size_t kDeletionWork = 200;
 // However few keys a range has, LevelDB may have to pass many that were deleted.
 constexpr size_t kRangeWorkMin = 512 << 10;
 // Of each range in a transaction, for finding its beginning.
@@ -26,7 +25,7 @@ constexpr size_t kSeekWork = 16 << 10;
 // ahead, in equal parts: enough for a range each in its compares and its two lists. The rest is read when it is needed.
 constexpr size_t kBudgetsAhead = 3;
 
-size_t WorkOf(const v1::AppendOperation& append) { return LimitOf(append.length_max(), kValueBytesMax); }
+size_t WorkOf(const v1::AppendOperation& append) { return LimitOf(append.length_max(), kBaseValueBytesMax); }
 size_t WorkOfRange(size_t keys_max) { return std::max(kRangeWorkMin, LimitOf(keys_max, kBudgetKeys) * kDeletionWork); }
 
 size_t WorkOf(const v1::TransactionOperation& txn) {
@@ -41,6 +40,7 @@ size_t WorkOf(const v1::TransactionOperation& txn) {
       [&](const v1::Command& operation) {
         if (operation.has_range() || operation.has_delete_range()) ++ranges;
         if (operation.has_append()) value_bytes += WorkOf(operation.append());
+        if (operation.put().keep_value()) value_bytes += kValueBytesMax;
       });
   const size_t of_ranges = ranges == 0 ? 0 : WorkOfRange(txn.keys_max()) + ranges * kSeekWork;
   return std::min(kWorkMax, of_ranges + std::min(value_bytes, LimitOf(txn.bytes_max(), kBudgetBytes)));
@@ -82,7 +82,7 @@ Lookup LookupIn(std::string_view operation, int expected_field = kNoField) {
 void AddAppend(std::string_view bytes, Needs& needs) {
   v1::AppendOperation append;
   if (!append.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return;
-  needs.keys.push_back({.key = LookupIn(bytes).key, .value_bytes_end = LimitOf(append.length_max(), kValueBytesMax)});
+  needs.keys.push_back({.key = LookupIn(bytes).key, .value_bytes_end = WorkOf(append)});
   needs.work += WorkOf(append);
 }
 
@@ -117,6 +117,7 @@ void AddOperation(const v1::Command& operation, Needs& needs) {
     Lookup lookup{.key = *key};
     if (operation.has_counter()) lookup.value_bytes_end = kNumberBytesMax + 1;
     if (operation.has_append()) lookup.value_bytes_end = WorkOf(operation.append());
+    if (operation.put().keep_value()) lookup.value_bytes_end = kValueBytesMax + 1;
     needs.keys.push_back(lookup);
   } else if (operation.has_get()) {
     needs.keys.push_back({.key = operation.get().key()});
@@ -143,10 +144,32 @@ void AddTransaction(std::string_view bytes, Needs& needs) {
   needs.work += WorkOf(txn);
 }
 
+void AddPut(std::string_view bytes, Needs& needs) {
+  Lookup& lookup = needs.keys.emplace_back(LookupIn(bytes));
+  // A put that keeps the value carries none, so a longer one need not be parsed.
+  constexpr size_t kOptionBytesMax = 24;
+  if (bytes.size() > lookup.key.size() + kOptionBytesMax) return;
+  v1::PutOperation put;
+  if (!put.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())) || !put.keep_value()) return;
+  lookup.value_bytes_end = kValueBytesMax + 1;
+  needs.work += kValueBytesMax;
+}
+
+void AddRevoked(std::string_view bytes, Needs& needs) {
+  // A RevokeLeaseOperation parses as a list of one id.
+  v1::LeaseIds ids;
+  if (!ids.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return;
+  needs.revoked.insert(needs.revoked.end(), ids.leases().begin(), ids.leases().end());
+}
+
 void AddField(int number, std::string_view bytes, Needs& needs) {
   switch (number) {
-    case v1::Command::kGuardFieldNumber:
     case v1::Command::kPutFieldNumber:
+      return AddPut(bytes, needs);
+    case v1::Command::kRevokeLeaseFieldNumber:
+    case v1::Command::kExpireLeasesFieldNumber:
+      return AddRevoked(bytes, needs);
+    case v1::Command::kGuardFieldNumber:
     case v1::Command::kDeleteFieldNumber:
       return needs.keys.push_back(LookupIn(bytes));
     case v1::Command::kCompareAndSwapFieldNumber:
@@ -170,6 +193,7 @@ void AddField(int number, std::string_view bytes, Needs& needs) {
 
 size_t WorkOf(const v1::Command& command) {
   if (command.has_append()) return WorkOf(command.append());
+  if (command.put().keep_value()) return kValueBytesMax;
   if (command.has_txn()) return WorkOf(command.txn());
   return command.has_delete_range() ? WorkOfRange(command.delete_range().keys_max()) : 0;
 }

@@ -18,6 +18,8 @@ inline constexpr size_t kWorkMax = 4 << 20;
 // The most work that a command can cause beyond what its own bytes pay for, as the bytes that take as long to write; no
 // more than kWorkMax. It is 0 unless the command appends, has a range, or compares a value by order.
 size_t WorkOf(const v1::Command& command);
+// The work of deleting one key.
+inline constexpr size_t kDeletionWork = 200;
 
 // A key whose counters are read, and its value if that has a size within the bounds.
 struct Lookup {
@@ -32,6 +34,7 @@ struct Lookup {
 struct Needs {
   std::vector<Lookup> keys;
   std::vector<RangeLookup> ranges;
+  std::vector<uint64_t> revoked;  // leases
   size_t work = 0;
   std::forward_list<v1::TransactionOperation> transactions;
 

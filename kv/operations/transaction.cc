@@ -98,8 +98,9 @@ void Transaction::Write(v1::Command& operation, Step& step) {
   const std::string* const key = KeyWrittenBy(operation);
   const std::optional<KeyCounters> before = key != nullptr ? draft_.CountersOf(*key) : std::nullopt;
   CommandResult& result = *step.mutable_result();
-  KeyOperations(draft_, next_, result).Execute(operation);
-  if (operation.has_append() && result.changed() && before.has_value()) budget_.Charge(*key, before->value_bytes);
+  KeyOperations(draft_, leases_, next_, result).Execute(operation);
+  const bool rewrites_value = operation.has_append() || operation.put().keep_value();
+  if (rewrites_value && result.changed() && before.has_value()) budget_.Charge(*key, before->value_bytes);
   if (result.previous_revision() != 0) {
     Tell(*key, before.value(), step);
     ClearPrevious(result);
@@ -108,7 +109,7 @@ void Transaction::Write(v1::Command& operation, Step& step) {
   for (const Draft::KeyChange& deletion : draft_.changes().subspan(changes_before)) {
     if (result.range().tells()) {
       Tell(deletion.key, deletion.before.value(), step);
-    } else {
+    } else if (!operation.delete_range().ignore_value_bytes()) {
       budget_.Charge(deletion.key, deletion.before.value().value_bytes);
     }
   }
@@ -116,7 +117,8 @@ void Transaction::Write(v1::Command& operation, Step& step) {
 
 void Transaction::Tell(const std::string& key, const KeyCounters& counters, Step& step) {
   const size_t bytes = key.size() + counters.value_bytes;
-  if (!budget_.Charge(key, bytes)) return;
+  budget_.Charge(key, key.size());
+  if (!budget_.Charge(key, counters.value_bytes)) return;
   step.set_records(step.records() + 1);
   outermost_.add_revisions(counters.modified.main);
   outermost_.add_sub_revisions(counters.modified.sub);

@@ -11,6 +11,7 @@
 #include "kv/keys/keys.h"
 #include "kv/operations/budget.h"
 #include "kv/operations/draft.h"
+#include "kv/operations/lease_quota.h"
 
 namespace decree::kv {
 
@@ -18,8 +19,15 @@ class Transaction {
  public:
   // `txn` was checked (transaction_check.h), and its values are moved out of it. Its changes get the sub-revisions of
   // `revision`. All references must outlive this object.
-  Transaction(v1::TransactionOperation& txn, Keys& before, uint64_t revision, v1::CommandResult& result)
-      : txn_(txn), before_(before), result_(result), budget_(txn), draft_(before, budget_), next_{.main = revision} {}
+  Transaction(v1::TransactionOperation& txn, Keys& before, LeaseQuota& leases, uint64_t revision,
+              v1::CommandResult& result)
+      : txn_(txn),
+        before_(before),
+        leases_(leases),
+        result_(result),
+        budget_(txn),
+        draft_(before, budget_),
+        next_{.main = revision} {}
 
   // Fills in the result, and changes nothing yet.
   void Run();
@@ -43,6 +51,7 @@ class Transaction {
 
   v1::TransactionOperation& txn_;
   Keys& before_;
+  LeaseQuota& leases_;
   v1::CommandResult& result_;
   Budget budget_;
   Draft draft_;

@@ -16,6 +16,7 @@ bool IsRecord(Kind kind, std::string_view key, std::string_view value) {
       const StatusOr<KeyChange> change = DecodeKeyChange(value);
       return change.ok() && key == ChangeKey(change->record.counters.modified);
     }
+    case Kind::kLeasedKey:
     case Kind::kSignpost:
       return value.empty();
     default:

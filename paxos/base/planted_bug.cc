@@ -48,6 +48,9 @@ constexpr std::array kNames = {
     std::pair{PlantedBug::kFetchIgnoresFullDisk, "fetch-ignores-full-disk"},
     std::pair{PlantedBug::kLostWriteResent, "lost-write-resent"},
     std::pair{PlantedBug::kLostWriteForgotten, "lost-write-forgotten"},
+    std::pair{PlantedBug::kExpiryIgnoresRenewal, "expiry-ignores-renewal"},
+    std::pair{PlantedBug::kWatchSkipsGap, "watch-skips-gap"},
+    std::pair{PlantedBug::kGuardAcceptsMissingKey, "guard-accepts-missing-key"},
 };
 
 }  // namespace

@@ -49,6 +49,9 @@ enum class PlantedBug {
   kFetchIgnoresFullDisk,      // A node spends its disk reserve on catching up.
   kLostWriteResent,           // A forwarded write without a session is sent again after its stream broke.
   kLostWriteForgotten,        // A resent write is reported as not executed, although its first copy may be.
+  kExpiryIgnoresRenewal,      // A renewal is acknowledged, but does not move the lease's deadline.
+  kWatchSkipsGap,             // A watcher misses the changes that a snapshot has replaced.
+  kGuardAcceptsMissingKey,    // The guard of a lock holds after the lock's key has expired.
 };
 
 #ifdef DECREE_PLANTED_BUGS

@@ -2,6 +2,7 @@
 add_library(decree_cli STATIC
   alarms.cc
   backup.cc
+  child_process.cc
   commands.cc
   export.cc
   export_file.cc
@@ -12,7 +13,9 @@ add_library(decree_cli STATIC
   import_reader.cc
   interruption.cc
   json_output.cc
+  leases.cc
   line_format.cc
+  locks.cc
   members.cc
   progress.cc
   ranges.cc
@@ -24,14 +27,15 @@ add_library(decree_cli STATIC
   txn/words.cc
   update.cc
   upgrade.cc
+  watch.cc
   writes.cc
 )
 target_link_libraries(decree_cli PUBLIC decree::client decree::backup_files
   PRIVATE decree::kv_limits decree::status_json nlohmann_json::nlohmann_json)
 target_compile_options(decree_cli PRIVATE ${decree_cold_code})
-set_target_properties(decree_cli PROPERTIES UNITY_BUILD_BATCH_SIZE 30)
+set_target_properties(decree_cli PROPERTIES UNITY_BUILD_BATCH_SIZE 40)
 
 add_executable(decree decree_main.cc syntax/arguments.cc syntax/cluster_commands.cc syntax/file_commands.cc
-  syntax/key_commands.cc)
+  syntax/coordination_commands.cc syntax/key_commands.cc)
 target_link_libraries(decree PRIVATE decree_cli decree::grpc_process decree::options decree::x509 decree::steady_waits)
 target_compile_options(decree PRIVATE ${decree_cold_code})

@@ -154,6 +154,9 @@ int Fail(const Output& output, const Status& status) {
   // A script that tries again until its condition holds would never end with a request that is too large.
   if (detail.reason() == v1::ErrorDetail::REASON_OVER_BUDGET) return kFailed;
   if (IsUnmetCondition(detail.reason())) return kRefused;
+  if (detail.reason() == v1::ErrorDetail::REASON_LEASE_NOT_FOUND ||
+      detail.reason() == v1::ErrorDetail::REASON_KEY_NOT_FOUND)
+    return kNoSuchKey;
   // What no retry and no other state of the cluster would change.
   return absl::IsInvalidArgument(status) ? kWrongUsage : kFailed;
 }

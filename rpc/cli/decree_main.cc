@@ -20,6 +20,7 @@
 #include "paxos/base/status.h"
 #include "paxos/base/time.h"
 #include "rpc/cli/commands.h"
+#include "rpc/cli/interruption.h"
 #include "rpc/cli/syntax/arguments.h"
 #include "rpc/common/grpc_process.h"
 #include "rpc/common/options/arguments.h"
@@ -34,7 +35,7 @@ namespace decree::rpc::cli {
 namespace {
 
 constexpr char kFooter[] =
-    "Exit codes: 0 success, 1 failure, 2 usage error, 3 key not found, 4 condition, guard or bound not met.\n"
+    "Exit codes: 0 success, 1 failure, 2 usage error, 3 key or lease not found, 4 condition, guard or bound not met.\n"
     "For health and status: 0 healthy, 1 unavailable, 3 degraded. For alarm list: 3 if an alarm is active.\n\n"
     "Common options can also be set in the environment, as in DECREE_ENDPOINTS=10.0.0.1:7001, or in the\n"
     "--config file, as in endpoints = [\"10.0.0.1:7001\"]. A flag overrides the environment, which overrides\n"
@@ -75,8 +76,10 @@ int Main(int argc, char** argv) {
   CLI::App app("Read and write keys in a Decree cluster, and administer the cluster", "decree");
   app.footer(kFooter);
   app.set_version_flag("--version", std::string(kVersion));
-  // DECREE_BIN belongs to the scripts.
-  LayeredOptions all(app, "DECREE_", {"DECREE_BIN"});
+  // DECREE_BIN belongs to the scripts. The others are set for the commands that `lock`, `elect` and `watch` run.
+  LayeredOptions all(app, "DECREE_",
+                     {"DECREE_BIN", "DECREE_TOKEN", "DECREE_GUARD", "DECREE_LEASE", "DECREE_EVENT", "DECREE_EVENT_KEY",
+                      "DECREE_EVENT_REVISION"});
   all.Add("endpoints", arguments.endpoints, "Client addresses of the nodes, separated by commas")
       ->delimiter(',')
       ->check(Address());
@@ -90,11 +93,15 @@ int Main(int argc, char** argv) {
   AddClientTlsFlags(all, arguments.tls);
   AddKeyCommands(app, arguments);
   GroupNewCommands(app, "Key commands");
+  AddCoordinationCommands(app, arguments);
+  GroupNewCommands(app, "Coordination commands");
   AddFileCommands(app, arguments);
   GroupNewCommands(app, "File commands");
   AddClusterCommands(app, arguments);
   GroupNewCommands(app, "Cluster commands");
   const std::vector<std::string> words(argv + 1, argv + argc);
+  if (const auto dashes = std::ranges::find(words, "--"); dashes != words.end())
+    arguments.words_after_dashes = words.end() - dashes - 1;
   std::ostringstream complaints;
   const std::optional<int> exit_code = all.Parse(words, std::cout, complaints);
   if (exit_code == kWrongUsage) return TellWrongUsage(arguments.output.json || AsksForJson(words), complaints.str());
@@ -130,6 +137,7 @@ int main(int argc, char** argv) {
   decree::rpc::OpenStandardFiles();
   const int code = decree::rpc::FinishOutput("decree", decree::rpc::cli::Main(argc, argv));
   // A shell that runs us in a loop ends the loop only if it sees the signal itself.
-  if (code > decree::rpc::cli::kInterrupted) ::raise(code - decree::rpc::cli::kInterrupted);
+  const int signal = decree::rpc::cli::InterruptedBy();
+  if (signal != 0 && code == decree::rpc::cli::kInterrupted + signal) ::raise(signal);
   return code;
 }

@@ -1,6 +1,7 @@
 #include "rpc/cli/json_output.h"
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
 
 namespace decree::rpc::cli {
 namespace {
@@ -31,6 +32,8 @@ void SetBytes(json& object, const std::string& name, const std::string& bytes) {
   }
 }
 
+std::string LeaseText(uint64_t lease) { return absl::StrCat(absl::Hex(lease)); }
+
 json ToJson(const v1::ResponseHeader& header) {
   json object{{"node", header.node()}, {"revision", header.revision()}, {"store_epoch", header.store_epoch()}};
   if (!header.token().empty()) object["token"] = header.token();
@@ -44,6 +47,7 @@ json ToJson(const KeyView& kv) {
   json object{{"create_revision", kv.create_revision}, {"mod_revision", kv.mod_revision}, {"version", kv.version}};
   SetBytes(object, "key", std::string(kv.key));
   SetBytes(object, "value", std::string(kv.value));
+  if (kv.lease != 0) object["lease"] = LeaseText(kv.lease);
   return object;
 }
 

@@ -15,6 +15,9 @@ namespace decree::rpc::cli {
 void PrintJson(std::ostream& out, const nlohmann::json& value);
 // Sets `name` if JSON can hold the bytes, otherwise name_base64.
 void SetBytes(nlohmann::json& object, const std::string& name, const std::string& bytes);
+// Lease ids are printed in hexadecimal, as in the keys of locks and by etcdctl.
+std::string LeaseText(uint64_t lease);
+
 nlohmann::json ToJson(const v1::ResponseHeader& header);
 nlohmann::json ToJson(const v1::KeyValue& kv);
 nlohmann::json ToJson(const KeyView& kv);

@@ -48,6 +48,7 @@ int Update(Client& client, const Output& output, v1::CompareAndSwapRequest swap,
     StatusOr<std::string> value = Filter(command, old->kv().value());
     if (!value.ok()) return Fail(output, value.status());
     swap.set_value(*std::move(value));
+    swap.set_lease(old->kv().lease());
     swap.set_expected_mod_revision(old->kv().mod_revision());
     const Result<v1::CompareAndSwapResponse> response = client.CompareAndSwap(swap);
     const bool has_lost = response.ok() && !response->swapped();

@@ -16,9 +16,13 @@ add_library(decree_client STATIC
   consistency.cc
   errors.cc
   future.cc
+  lease.cc
+  lock.cc
+  mirror.cc
   options.cc
   range_reader.cc
   transaction.cc
+  watcher.cc
 
   core/attempt_error.cc
   core/client_core.cc
@@ -29,6 +33,7 @@ add_library(decree_client STATIC
   core/client_loop.cc
   core/pipeline.cc
   core/process_state.cc
+  core/resuming_stream.cc
 
   policy/distances.cc
   policy/endpoints.cc
@@ -40,7 +45,7 @@ add_library(decree_client STATIC
 # The deprecated API declares names in decree::rpc that would hide those of the current one.
 set_source_files_properties(../client.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 add_library(decree::client ALIAS decree_client)
-set_target_properties(decree_client PROPERTIES EXPORT_NAME client)
+set_target_properties(decree_client PROPERTIES EXPORT_NAME client UNITY_BUILD_BATCH_SIZE 30)
 foreach(target decree_client decree_rpc_shared decree_host_port_object)
   target_compile_options(${target} PRIVATE ${decree_relocatable})
 endforeach()

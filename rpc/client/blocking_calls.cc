@@ -67,6 +67,27 @@ Result<v1::HistoryResponse> Client::History(v1::HistoryRequest request, const Ca
   return Await(std::move(request), options);
 }
 
+// ---- Leases ----
+
+Result<v1::GrantLeaseResponse> Client::GrantLease(std::chrono::milliseconds ttl, const CallOptions& options) {
+  v1::GrantLeaseRequest request;
+  request.set_ttl_ms(ttl.count() < 0 ? 0 : ttl.count());
+  return Await(std::move(request), options);
+}
+
+Result<v1::RevokeLeaseResponse> Client::RevokeLease(uint64_t lease, const CallOptions& options) {
+  v1::RevokeLeaseRequest request;
+  request.set_lease(lease);
+  return Await(std::move(request), options);
+}
+
+Result<v1::GetLeaseResponse> Client::GetLease(uint64_t lease, bool with_keys, const CallOptions& options) {
+  v1::GetLeaseRequest request;
+  request.set_lease(lease);
+  request.set_with_keys(with_keys);
+  return Await(std::move(request), options);
+}
+
 // ---- Writes ----
 
 Result<v1::PutResponse> Client::Put(std::string key, std::string value, const CallOptions& options) {

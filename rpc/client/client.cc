@@ -156,6 +156,11 @@ template CallHandle Client::Start(v1::MinRequest, Callback<v1::CounterResponse>,
 template CallHandle Client::Start(v1::AppendRequest, Callback<v1::AppendResponse>, const CallOptions&);
 template CallHandle Client::Start(v1::TxnRequest, Callback<v1::TxnResponse>, const CallOptions&);
 template CallHandle Client::Start(v1::OutcomeRequest, Callback<v1::OutcomeResponse>, const CallOptions&);
+template CallHandle Client::Start(v1::GrantLeaseRequest, Callback<v1::GrantLeaseResponse>, const CallOptions&);
+template CallHandle Client::Start(v1::RenewLeasesRequest, Callback<v1::RenewLeasesResponse>, const CallOptions&);
+template CallHandle Client::Start(v1::RevokeLeaseRequest, Callback<v1::RevokeLeaseResponse>, const CallOptions&);
+template CallHandle Client::Start(v1::GetLeaseRequest, Callback<v1::GetLeaseResponse>, const CallOptions&);
+template CallHandle Client::Start(v1::ListLeasesRequest, Callback<v1::ListLeasesResponse>, const CallOptions&);
 template CallHandle Client::Start(v1::CompactRequest, Callback<v1::CompactResponse>, const CallOptions&);
 template CallHandle Client::Start(v1::TransferLeadershipRequest, Callback<v1::TransferLeadershipResponse>,
                                   const CallOptions&);

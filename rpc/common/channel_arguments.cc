@@ -33,6 +33,8 @@ grpc::ChannelArguments ArgumentsFor(const Pace& pace, Duration connect_timeout) 
   arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, connect_timeout_ms);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, pace.ping_every_ms);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, std::max(pace.ping_timeout_ms, connect_timeout_ms));
+  // A quiet stream must keep pinging, or it would never notice that its node has stopped.
+  arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
   arguments.SetInt(GRPC_ARG_DNS_MIN_TIME_BETWEEN_RESOLUTIONS_MS, kNamesKeptMs);
   arguments.SetMaxReceiveMessageSize(kMessageBytesMax);
   arguments.SetMaxSendMessageSize(kMessageBytesMax);
@@ -67,12 +69,10 @@ std::shared_ptr<grpc::Channel> MakeNodeChannel(const std::string& address, Durat
                                                const Credentials& credentials) {
   grpc::ChannelArguments arguments = ArgumentsFor(kNodePace, connect_timeout);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
-  arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
   return MakeChannel(address, arguments, credentials);
 }
 
 void SetServerArguments(grpc::ServerBuilder& builder) {
-  builder.SetMaxSendMessageSize(kMessageBytesMax);
   builder.AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
   // gRPC's statistics and deadlines for each call: nobody reads the former, and we keep the latter ourselves.
   builder.AddChannelArgument(GRPC_ARG_ENABLE_CHANNELZ, 0);

@@ -34,6 +34,11 @@ Failure AskAnother(std::string text, std::string_view verdict = "");
 // The request may have been carried out, or may still be.
 Failure OutcomeUnknown(absl::StatusCode code, std::string text, std::string_view verdict = "");
 
+inline Failure WithReason(Failure failure, v1::ErrorDetail::Reason reason) {
+  failure.detail.set_reason(reason);
+  return failure;
+}
+
 // What `ErrorDetail.transient` says, which nodes before version 0.7.0 do not set.
 bool IsTransient(absl::StatusCode code, const v1::ErrorDetail& detail);
 

@@ -76,6 +76,10 @@ void AddLoadMetrics(const NodeSnapshot& snapshot, MetricList& list) {
   list.Gauge("decree_connections_max", "The limit on those connections.").Add(status.client_connections_max());
   list.Gauge("decree_calls", "Open gRPC calls of clients.").Add(status.client_calls());
   list.Gauge("decree_streams", "Open long-lived streams of clients.").Add(status.client_streams());
+  list.Gauge("decree_leases", "Clients' leases in the cluster.").Add(status.leases());
+  list.Gauge("decree_watches", "Watches at this node, including one for each lock in use.").Add(status.watches());
+  list.Gauge("decree_lock_waiters", "Calls that wait for a lock or an election at this node.")
+      .Add(status.lock_waiters());
   list.Gauge("decree_sessions", "Open client sessions in the cluster.").Add(status.sessions());
   list.Gauge("decree_sessions_max", "The limit on sessions; 0 until the first is opened.").Add(status.sessions_max());
   list.Counter("decree_sessions_evicted_total", "Sessions closed to make space for new ones.")

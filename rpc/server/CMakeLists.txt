@@ -21,7 +21,7 @@ add_library(decree_rpc STATIC
 )
 add_library(decree::rpc ALIAS decree_rpc)
 target_link_libraries(decree_rpc
-  PUBLIC decree::rpc_api decree::rpc_directory decree::rpc_monitoring decree::rpc_peer
+  PUBLIC decree::rpc_api decree::rpc_directory decree::rpc_etcd decree::rpc_monitoring decree::rpc_peer
          decree::http_server
   PRIVATE decree::client decree::rpc_process)
 

@@ -6,6 +6,7 @@
 #include <glog/logging.h>
 
 #include "rpc/api/native/admin_api.h"
+#include "rpc/api/native/coordination_api.h"
 
 namespace decree::rpc {
 
@@ -21,21 +22,35 @@ ClientServices::ClientServices(const Parts& parts, const Options& options, Statu
            .scans = scans_,
            .queue_delay = options.queue_delay},
           options.must_jump),
+      coordination_(parts.loop, parts.node, parts.machine, kv_, scans_, options.watches),
       member_changes_(parts.loop, parts.node, parts.identity, parts.forwarder),
       promotion_(parts.loop, parts.node.replica(), parts.identity, member_changes_),
       status_(ReportSources(options)),
       admin_(parts.loop, parts.node, status_),
       backups_(parts.loop, parts.node, parts.machine, parts.identity, parts.backup_reads),
-      kv_api_(parts.loop, parts.methods, kv_, parts.admission, parts.answers),
-      health_(parts.methods, parts.answers),
-      reflection_(parts.loop, parts.methods, parts.answers) {
+      kv_api_(parts.loop, parts.methods, kv_, parts.admission, parts.answers.ordinary),
+      event_streams_(parts.answers.events),
+      renewal_streams_(parts.answers.ordinary),
+      etcd_api_(AdapterParts(), {parts.node.replica(), parts.machine, admin_, backups_, member_changes_,
+                                 options.has_client_tls, options.has_peer_tls}),
+      health_(parts.methods, parts.answers.ordinary),
+      reflection_(parts.loop, parts.methods, parts.answers.ordinary) {
   OfferAdminApi(parts.methods, admin_, backups_, member_changes_);
+  OfferCoordinationApi(AdapterParts());
+}
+
+ApiParts ClientServices::AdapterParts() {
+  return {parts_.loop, parts_.methods, parts_.admission, parts_.answers, event_streams_, renewal_streams_,
+          kv_,         coordination_};
 }
 
 NodeStatusReport::Sources ClientServices::ReportSources(const Options& options) {
   const auto fill = [this](v1::NodeStatusResponse& status) {
     status.set_reads_stale(kv_.stale_reads());
     *status.mutable_writes() = kv_.write_counts();
+    status.set_leases(parts_.machine.leases().size());
+    status.set_watches(coordination_.watches.size());
+    status.set_lock_waiters(coordination_.locks.waiters());
     status_sources_.fill(status);
   };
   return {.clock = parts_.clock,
@@ -58,6 +73,7 @@ void ClientServices::BeforeTurn() {
 
 void ClientServices::AfterTurn() {
   kv_.AfterTurn();
+  coordination_.AfterTurn();
   kv_api_.Flush();
   admin_.AfterTurn();
   LogNodeProblems();
@@ -67,6 +83,10 @@ void ClientServices::AfterTurn() {
 
 void ClientServices::CloseStreams() {
   kv_api_.ClosePipelines();
+  // First, so that waiters for locks keep their places.
+  coordination_.watches.Close();
+  for (StreamGroup* const group : {&event_streams_, &renewal_streams_})
+    group->Shutdown([this] { return kv_.ShutdownError(); });
   reflection_.Close();
 }
 

@@ -6,6 +6,7 @@
 #include <functional>
 
 #include "paxos/log/files/identity.h"
+#include "rpc/api/etcd/etcd_api.h"
 #include "rpc/api/native/kv_api.h"
 #include "rpc/api/standard/health_service.h"
 #include "rpc/api/standard/reflection_service.h"
@@ -34,13 +35,16 @@ class ClientServices {
     Methods& methods;
     Admission& admission;  // for clients' requests
     Admission& forwarded;  // for writes that other nodes forward
-    Budget& answers;
+    ResponsePools& answers;
     Executor& backup_reads;
   };
   struct Options {
     Duration queue_delay = Milliseconds(50);
     bool uses_lease = true;
     bool must_jump = false;  // see RestoreJump
+    WatchLimits watches = {};
+    bool has_client_tls = false;
+    bool has_peer_tls = false;
   };
   // What the status reports about the rest of the node.
   struct StatusSources {
@@ -65,10 +69,12 @@ class ClientServices {
   void FillSnapshot(NodeSnapshot& snapshot);
 
   KvService& kv() { return kv_; }
+  Coordination& coordination() { return coordination_; }
   MemberChanges& member_changes() { return member_changes_; }
 
  private:
   NodeStatusReport::Sources ReportSources(const Options& options);
+  ApiParts AdapterParts();
   NodeProblems Problems() const;
   void LogNodeProblems();
 
@@ -77,12 +83,16 @@ class ClientServices {
   BackgroundThreads lookups_;
   BackgroundThreads scans_;
   KvService kv_;
+  Coordination coordination_;
   MemberChanges member_changes_;
   Promotion promotion_;
   NodeStatusReport status_;
   AdminService admin_;
   BackupService backups_;
   KvApi kv_api_;
+  StreamGroup event_streams_;
+  StreamGroup renewal_streams_;
+  etcd::EtcdApi etcd_api_;
   HealthService health_;
   ReflectionService reflection_;
   RecentProblems node_problems_;

@@ -16,14 +16,16 @@ constexpr size_t kRouterShare = 8;
 
 HttpPorts::HttpPorts(EventLoop& loop, const ServerOptions& options, size_t files_max, Port& client,
                      const PortTls& client_tls)
-    : address_(options.listen_http),
+    : loop_(loop),
+      client_(client),
+      address_(options.listen_http),
       client_tls_(client_tls),
       server_(files_max - files_max / kRouterShare),
       listener_(loop, rates_) {
   using Mode = HttpServer::Mode;
   const auto to_server = [this](Mode if_clear) {
     return [this, if_clear](const NewConnection& connection, bool is_tls) {
-      server_.Adopt(connection.fd, ClientOf(connection.address), is_tls ? Mode::kTls : if_clear);
+      server_.Adopt(connection.fd, connection.address, ClientOf(connection.address), is_tls ? Mode::kTls : if_clear);
     };
   };
   client.RouteByProtocol(
@@ -31,7 +33,7 @@ HttpPorts::HttpPorts(EventLoop& loop, const ServerOptions& options, size_t files
        .prefers_grpc = options.prefers_grpc,
        .waiting_max = files_max / kRouterShare,
        .to_http = to_server(options.client_tls.accepts_clear_text() ? Mode::kClearText : Mode::kRejectClearText)});
-  listener_.RouteByProtocol({.serves_grpc = false, .to_http = to_server(Mode::kClearText)});
+  listener_.RouteByProtocol({.serves_grpc = false, .to_http = to_server(Mode::kMonitoringOnly)});
   ReloadCertificates();
 }
 
@@ -41,7 +43,7 @@ Status HttpPorts::Bind() {
 }
 
 void HttpPorts::Open(HttpHandler handler) {
-  server_.Start(std::move(handler));
+  server_.Start(std::move(handler), &gateway_.emplace(loop_, client_.methods(), client_.InProcessChannel()));
   if (address_.empty()) return;
   listener_.Open({.on_too_often =
                       [](const std::string& client) {

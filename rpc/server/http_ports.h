@@ -6,6 +6,9 @@
 #include <cstddef>
 #include <string>
 
+#include <optional>
+
+#include "rpc/api/http/json_gateway.h"
 #include "rpc/server/server_options.h"
 #include "rpc/transport/http_server.h"
 #include "rpc/transport/listener.h"
@@ -26,9 +29,12 @@ class HttpPorts {
   void Close();
 
  private:
+  EventLoop& loop_;
+  Port& client_;
   const std::string address_;  // empty without --listen-http
   const PortTls& client_tls_;
   PortTls::Contents certificates_;  // that the server has
+  std::optional<JsonGateway> gateway_;
   HttpServer server_;
   RateLimiter rates_{{}};
   Listener listener_;

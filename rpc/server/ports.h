@@ -12,6 +12,7 @@
 
 #include "paxos/core/replica.h"
 #include "rpc/common/recent_problems.h"
+#include "rpc/limits/response_pools.h"
 #include "rpc/monitoring/node_snapshot.h"
 #include "rpc/server/http_ports.h"
 #include "rpc/server/server_options.h"
@@ -49,7 +50,7 @@ class Ports {
   Port& client() { return client_; }
   Port& peer() { return peer_; }
   // The memory for responses that have not been written yet.
-  Budget& client_answers() { return client_answers_; }
+  ResponsePools& client_answers() { return client_answers_; }
   Budget& peer_answers() { return peer_answers_; }
 
   void FillStatus(v1::NodeStatusResponse& status);
@@ -67,7 +68,7 @@ class Ports {
   const Tls& tls_;
   const std::string peer_address_;  // that the peer certificate must name
   const paxos::Replica* replica_ = nullptr;
-  Budget client_answers_;
+  ResponsePools client_answers_;
   Budget peer_answers_;
   Port client_;
   Port peer_;

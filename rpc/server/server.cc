@@ -151,7 +151,10 @@ void Server::MakeServices() {
                                           .backup_reads = snapshots_},
                     ClientServices::Options{.queue_delay = options_.queue_delay,
                                             .uses_lease = options_.core.uses_lease,
-                                            .must_jump = RestoreJump::IsRequiredBy(identity.founding)},
+                                            .must_jump = RestoreJump::IsRequiredBy(identity.founding),
+                                            .watches = options_.watches,
+                                            .has_client_tls = options_.client_tls.has_tls(),
+                                            .has_peer_tls = options_.peer_tls.has_tls()},
                     ClientServices::StatusSources{.fill = fill_status, .problems = list_problems});
   const PeerLinkOptions links = LinkOptions(options_, *tls_.peer);
   monitor_.emplace(

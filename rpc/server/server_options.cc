@@ -33,7 +33,7 @@ constexpr uint64_t kBatchBytesLimit = 8 << 20;
 constexpr uint64_t kStoreQuotaBytesMin = 2 * kv::kMergeGainBytesMin;
 constexpr size_t kClusterNameBytesMax = 255;
 // A compare-and-swap holds two values.
-constexpr size_t kCommandBytesMax = 2 * kv::kValueBytesMax + kv::kKeyBytesMax + kCommandOverheadBytes;
+constexpr size_t kCommandBytesMax = 2 * kv::kBaseValueBytesMax + kv::kKeyBytesMax + kCommandOverheadBytes;
 static_assert(kCommandBytesMax + kMessageOverheadBytes <= kMessageBytesMax);
 static_assert(kBatchBytesLimit + kMessageOverheadBytes <= kMessageBytesMax);
 
@@ -111,8 +111,16 @@ void AddLimitOptions(LayeredOptions& all, ServerOptions& options) {
   all.Add("client-connections-max", options.client_connections_max,
           "Maximum number of client connections from one address")
       ->check(Between(1, 1'000'000));
-  all.Add("streams-max", options.streams_max, "Maximum number of long-lived streams, such as health watches")
+  all.Add("streams-max", options.streams_max,
+          "Maximum number of long-lived streams: watch streams, lease keep-alives and waits for locks")
       ->check(Between(1, 1'000'000));
+  all.Add("watches-max", options.watches.watches_max,
+          "Maximum number of watches. One client may use three quarters of it")
+      ->check(Between(1, 10'000'000));
+  all.AddDuration("watch-progress", options.watches.progress_every,
+                  "How often a quiet watch that asks for progress is sent the current revision", Milliseconds(100),
+                  Seconds(3600));
+  all.AddBytes("range-max", options.range_bytes_max, "Maximum size of one response of etcd's API", 8 << 20, 1 << 30);
   all.AddBytes("memory", options.memory_bytes_max,
                "Memory limit, excluding key-index, record-cache and block-cache. The node resets connections when only "
                "128 MiB of it remain",
@@ -454,7 +462,9 @@ size_t ServerOptions::MemoryMax() const {
   const size_t caches = memory.key_index_bytes + memory.record_cache_bytes + store.block_cache_bytes;
   const size_t more_pending =
       core.pending_bytes_max - std::min(core.pending_bytes_max, CoreDefaults().pending_bytes_max);
-  return memory_bytes_max + caches + more_pending + ExtraStreamBytes();
+  const size_t more_ranges = 2 * (range_bytes_max - std::min(range_bytes_max, ResponsePools::kDefaultLargeBytesMax));
+  const size_t more_watches = 1024 * (watches.watches_max - std::min(watches.watches_max, WatchLimits().watches_max));
+  return memory_bytes_max + caches + more_pending + more_ranges + more_watches + ExtraStreamBytes();
 }
 
 size_t ServerOptions::ExtraStreamBytes() const {

@@ -18,7 +18,9 @@
 #include "paxos/log/segment_log.h"
 #include "rpc/common/tls_settings.h"
 #include "rpc/limits/admission.h"
+#include "rpc/limits/response_pools.h"
 #include "rpc/service/kv/history_limits.h"
+#include "rpc/service/watch/watch_limits.h"
 
 namespace decree::rpc {
 
@@ -57,8 +59,10 @@ struct ServerOptions {
   size_t connections_max = 4096;
   size_t client_connections_max = 2048;
   size_t streams_max = 2560;
-  // The memory that the node may use beside its caches, in bytes. It grows with `pending_bytes_max` and `streams_max`.
-  size_t memory_bytes_max = 512 << 20;
+  WatchLimits watches;
+  size_t range_bytes_max = ResponsePools::kDefaultLargeBytesMax;
+  // The memory that the node may use beside its caches, in bytes. It grows with the limits above.
+  size_t memory_bytes_max = 1 << 30;
 
   std::string log_level = "info";
   std::string log_format = "text";

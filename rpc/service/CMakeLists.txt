@@ -24,6 +24,20 @@ target_link_libraries(decree_rpc_service
   PUBLIC decree::paxos_node decree::rpc_base decree::rpc_limits decree_kv absl::flat_hash_map
   PRIVATE absl::time)
 
+# Watches, leases and locks, on top of the key-value service. The simulator links this too.
+add_library(decree_rpc_coordination STATIC
+  lease/lease_expiry.cc
+  lease/lease_renewals.cc
+  lease/lease_service.cc
+  lock/lock_queue.cc
+  lock/lock_service.cc
+  watch/commit_probe.cc
+  watch/watch_service.cc
+  watch/watch_session.cc
+)
+add_library(decree::rpc_coordination ALIAS decree_rpc_coordination)
+target_link_libraries(decree_rpc_coordination PUBLIC decree::rpc_service)
+
 # What operators ask of a node.
 add_library(decree_rpc_admin STATIC
   admin/admin_service.cc

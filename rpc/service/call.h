@@ -45,27 +45,25 @@ class Requester {
   virtual std::optional<Duration> WaitInStream() const { return std::nullopt; }
 };
 
-// Handlers share it for as long as they need it.
-template <typename Request, typename Response>
-class Call : public Requester {
+// The part of `Call` that does not depend on the message types.
+class CallBase : public Requester {
  public:
-  Request& request() { return request_; }
-  Response& response() { return response_; }
   RequestTrace& trace() { return trace_; }
 
   // How long the caller will wait for the answer; its method's default if it did not say.
   virtual Duration TimeLeft() const = 0;
   // Gives the call its place among the admitted requests, held until it is answered or gone.
   void Enter(Admission::Place place) { place_ = std::move(place); }
-  bool has_place() const { return static_cast<bool>(place_); }
+  virtual bool has_place() const { return static_cast<bool>(place_); }
   // Makes its place larger, for a request that turns out to take more memory than its size has told.
-  void Weigh(size_t extra_bytes) { place_.Grow(extra_bytes); }
+  virtual void Weigh(size_t extra_bytes) { place_.Grow(extra_bytes); }
   // Sets the time by which the call must be answered.
   void SetAnswerBy(Time answer_by) { answer_by_ = answer_by; }
   Time answer_by() const { return answer_by_; }
 
   // The holder of the room for the answer.
   Budget::Holder& taker() { return *taker_; }
+  const std::shared_ptr<Budget::Holder>& shared_taker() const { return taker_; }
   // Hands over the room that the answer will need.
   void Hold(Budget::Piece room) { room_ = std::move(room); }
 
@@ -83,8 +81,6 @@ class Call : public Requester {
     return std::move(room_);
   }
 
-  Request request_;
-  Response response_;
   RequestTrace trace_;
   std::shared_ptr<Budget::Holder> taker_;
 
@@ -94,6 +90,19 @@ class Call : public Requester {
   Budget::Piece room_;
 };
 
+// Handlers share it for as long as they need it.
+template <typename Request, typename Response>
+class Call : public CallBase {
+ public:
+  Request& request() { return request_; }
+  Response& response() { return response_; }
+
+ protected:
+  Request request_;
+  Response response_;
+};
+
+using AnyCallPtr = std::shared_ptr<CallBase>;
 template <typename Request, typename Response>
 using CallPtr = std::shared_ptr<Call<Request, Response>>;
 

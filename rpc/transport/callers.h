@@ -57,7 +57,7 @@ class Callers {
     // The same, including calls of connections that were cut off and are still being cleared away.
     size_t calls_held = 3200;
     // Per connection. A client that observes gRPC's own limit of streams never has so many.
-    size_t calls_of_one = 1024;
+    size_t calls_of_one = 2048;
     // Per connection, the most calls that may end in a row without one request served. While a node is paused for a few
     // seconds, an honest client gives up some thousands.
     size_t unserved_of_one = 16'384;

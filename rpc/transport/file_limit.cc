@@ -19,7 +19,7 @@ constexpr uint64_t kStoreLeast = 74;
 constexpr uint64_t kClientsLeast = 32;
 // HTTP gets what the clients leave. Its minimum is part of `kOthers`.
 constexpr uint64_t kHttpLeast = 24;
-constexpr uint64_t kHttpMax = 256;
+constexpr uint64_t kHttpMax = 4096;
 
 }  // namespace
 

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <google/protobuf/descriptor.h>
 
@@ -13,6 +14,7 @@
 namespace decree::rpc {
 
 class MethodMetrics;
+struct Failure;
 
 // The highest right that a call of the method can need.
 enum class Access { kPublic, kRead, kWrite, kAdmin, kPeer };
@@ -44,6 +46,10 @@ struct Method {
   // A stream that is quiet for most of its life. After its first request it counts toward --streams-max instead of the
   // limit on calls, and is not reset for being idle.
   bool is_long_lived = false;
+  // Converts each error to the method's protocol; null for Decree's own.
+  Failure (*translate)(const Failure&) = nullptr;
+  // Where the JSON gateway serves the method.
+  std::vector<std::string> http_paths = {};
   // Set by `Methods::Add`.
   const google::protobuf::Descriptor* request_type = nullptr;
   const google::protobuf::Descriptor* response_type = nullptr;

@@ -111,6 +111,12 @@ Status Port::Serve() {
   return OkStatus();
 }
 
+std::shared_ptr<grpc::Channel> Port::InProcessChannel() {
+  grpc::ChannelArguments arguments;
+  arguments.SetMaxReceiveMessageSize(-1);
+  return server_->InProcessChannel(arguments);
+}
+
 void Port::Open() {
   calls_.Open();
   is_open_ = true;

@@ -36,7 +36,7 @@ class Port {
     RateLimiter::Limits rates;
     Callers::Limits calls;
     // The number of concurrent calls that a connection is told it may have.
-    int calls_told = 256;
+    int calls_told = 1024;
     // The size of the largest message that is accepted, in bytes.
     size_t message_bytes_max = 0;
     // How many bytes gRPC may use for calls and connections before it cancels some; 0 means no limit.
@@ -61,6 +61,8 @@ class Port {
   Methods& methods() { return calls_.methods(); }
   // Shares the port with an HTTP server. Call it before `Open`.
   void RouteByProtocol(ProtocolRouter::Options options) { listener_.RouteByProtocol(std::move(options)); }
+  // A channel to this port's methods that needs no socket. Call it after `Serve`.
+  std::shared_ptr<grpc::Channel> InProcessChannel();
   // Begins to accept connections.
   void Open();
   // Stops accepting connections. The open ones are served on.

@@ -74,14 +74,23 @@ std::string ServerCall::AuthProperty(const char* name) const {
 
 std::string ServerCall::CallerCertificate() const { return AuthProperty(GRPC_X509_PEM_CERT_PROPERTY_NAME); }
 
+std::string ServerCall::Metadata(const char* key) const {
+  const auto& all = context_.client_metadata();
+  const auto found = all.find(key);
+  return found == all.end() ? std::string() : std::string(found->second.data(), found->second.size());
+}
+
+std::string ServerCall::caller() const {
+  std::string peer = context_.peer();
+  if (peer.starts_with("ipv")) return peer;
+  const std::string named = Metadata(kGatewayCallerKey);
+  return named.empty() ? peer : named;
+}
+
 CallerIdentity ServerCall::Identity() const {
-  const auto metadata = [&all = context_.client_metadata()](const char* key) {
-    const auto found = all.find(key);
-    return found == all.end() ? std::string() : std::string(found->second.data(), found->second.size());
-  };
   return {.user = AuthProperty(GRPC_X509_CN_PROPERTY_NAME),
-          .token = metadata("token"),
-          .requires_leader = metadata("hasleader") == "true"};
+          .token = Metadata("token"),
+          .requires_leader = Metadata("hasleader") == "true"};
 }
 
 Duration ServerCall::TimeLeftOr(Duration fallback) const {
@@ -181,14 +190,12 @@ Failure ServerCall::Unreadable() const {
                             method_->request_fields_max > kRequestFieldsMax ? ", or it is nested far too deeply" : ""));
 }
 
-void ServerCall::Write(const Message& message) { WriteBytes(BytesOf(message)); }
+void ServerCall::Write(const Message& message) { Write(BytesOf(message)); }
 
-void ServerCall::Write(const grpc::Slice& encoded) { WriteBytes(grpc::ByteBuffer(&encoded, 1)); }
-
-void ServerCall::WriteBytes(const grpc::ByteBuffer& bytes) {
+void ServerCall::Write(const grpc::ByteBuffer& encoded) {
   CHECK(!is_ending_ && !is_writing_);
   is_writing_ = true;
-  wire_.Write(bytes, Tag(written_));
+  wire_.Write(encoded, Tag(written_));
 }
 
 void ServerCall::OnWritten(bool ok) {
@@ -207,15 +214,20 @@ void ServerCall::End(const grpc::Status& status) {
 }
 
 void ServerCall::Fail(const Failure& failure) {
+  if (method_ != nullptr && method_->translate != nullptr) return End(ToGrpc(method_->translate(failure)));
   context_.AddTrailingMetadata(kErrorDetailKey, failure.ToDetail().SerializeAsString());
   End(ToGrpc(failure));
 }
 
 void ServerCall::WriteAndEnd(const Message& message) {
+  if (!is_ending_) WriteAndEnd(BytesOf(message));
+}
+
+void ServerCall::WriteAndEnd(const grpc::ByteBuffer& encoded) {
   if (std::exchange(is_ending_, true)) return;
   CHECK(!is_writing_);
   SetBusy(false);
-  wire_.WriteAndFinish(BytesOf(message), grpc::WriteOptions(), grpc::Status::OK, Tag(finished_));
+  wire_.WriteAndFinish(encoded, grpc::WriteOptions(), grpc::Status::OK, Tag(finished_));
 }
 
 }  // namespace decree::rpc

@@ -27,6 +27,9 @@
 
 namespace decree::rpc {
 
+// The metadata in which the JSON gateway names its client. Only calls from within the process may set it.
+inline constexpr char kGatewayCallerKey[] = "decree-gateway-caller";
+
 class ServerCall {
  public:
   // Serves a call. Once the call has ended, by whatever side, only `OnGone` is called.
@@ -64,7 +67,7 @@ class ServerCall {
   void SetConnection(std::shared_ptr<Callers::Connection> connection);
   const std::shared_ptr<Callers::Connection>& connection() const { return connection_; }
   // The caller's address and port, as gRPC names them.
-  std::string caller() const { return context_.peer(); }
+  std::string caller() const;
   // The caller's verified certificate as PEM; empty if it has none.
   std::string CallerCertificate() const;
   CallerIdentity Identity() const;
@@ -88,11 +91,12 @@ class ServerCall {
   size_t received_bytes() const { return received_.Length(); }
   void DropMessage() { received_.Clear(); }
   void Write(const google::protobuf::Message& message);
-  void Write(const grpc::Slice& encoded);
+  void Write(const grpc::ByteBuffer& encoded);
   // These end the call. They do nothing if it has ended already.
   void End(const grpc::Status& status);
   void Fail(const Failure& failure);
   void WriteAndEnd(const google::protobuf::Message& message);
+  void WriteAndEnd(const grpc::ByteBuffer& encoded);
   // Makes all pending operations fail; `OnGone` follows.
   void Cancel() { context_.TryCancel(); }
   // Tells whether a request of this call is being served; ending the call implies that none is. A connection without
@@ -110,7 +114,7 @@ class ServerCall {
 
   Duration TimeLeftOr(Duration fallback) const;
   std::string AuthProperty(const char* name) const;
-  void WriteBytes(const grpc::ByteBuffer& bytes);
+  std::string Metadata(const char* key) const;
   void OnArrived(bool ok);
   void OnRead(bool ok);
   void OnWritten(bool ok);

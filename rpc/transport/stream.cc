@@ -52,10 +52,13 @@ void StreamBase::AwaitCapacity(std::function<void()> then) {
   });
 }
 
-void StreamBase::SendEncoded(grpc::Slice response) {
+void StreamBase::SendEncoded(const grpc::Slice& response) {
+  SendEncoded(grpc::ByteBuffer(&response, 1), taker_.Charge(response.size()));
+}
+
+void StreamBase::SendEncoded(const grpc::ByteBuffer& response, Budget::Piece memory) {
   if (has_ended()) return;
-  Budget::Piece memory = taker_.Charge(response.size());
-  unsent_.AddSealed({.batch = nullptr, .encoded = std::move(response)}, std::move(memory));
+  unsent_.AddSealed({.batch = nullptr, .encoded = response}, std::move(memory));
   Flush();
 }
 

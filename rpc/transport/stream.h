@@ -81,7 +81,9 @@ class StreamBase : public ServerCall::Handler, public std::enable_shared_from_th
   // Calls `then` once small responses fit again, unless the stream ends first.
   void AwaitCapacity(std::function<void()> then);
   // Queues a serialized response and flushes. Streams may share the slice.
-  void SendEncoded(grpc::Slice response);
+  void SendEncoded(const grpc::Slice& response);
+  // The same with memory that the caller has taken, possibly from another budget.
+  void SendEncoded(const grpc::ByteBuffer& response, Budget::Piece memory);
   // Has the group flush this stream in `FlushBatches`.
   void FlushSoon();
   // These end the stream immediately and discard the queued responses.
@@ -94,7 +96,7 @@ class StreamBase : public ServerCall::Handler, public std::enable_shared_from_th
  private:
   struct Outgoing {
     std::unique_ptr<google::protobuf::Message> batch;  // null if it is encoded
-    grpc::Slice encoded;
+    grpc::ByteBuffer encoded;
   };
 
   void OnWritten() final;

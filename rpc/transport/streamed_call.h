@@ -59,4 +59,17 @@ class StreamedCall final : public UnaryCall<Request, Response> {
   std::function<void()> then_;
 };
 
+// Like `OfferUnary`, for a method with a stream of responses. Such a call has no default deadline.
+template <typename Request, typename Response, typename Serve>
+void OfferStreamed(Methods& methods, Method method, Admission& admission, Budget& answers, Serve serve_streamed) {
+  using Streamed = StreamedCall<Request, Response>;
+  const typename Streamed::Serve serve = [serve_streamed](const CallPtr<Request, Response>& call) {
+    serve_streamed(std::static_pointer_cast<Streamed>(call));
+  };
+  method.default_timeout = Duration::max();
+  methods.Add<Request, Response>(std::move(method), [&admission, &answers, serve](std::unique_ptr<ServerCall> wire) {
+    std::make_shared<Streamed>(std::move(wire), admission, answers, serve)->Begin();
+  });
+}
+
 }  // namespace decree::rpc

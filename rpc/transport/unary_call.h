@@ -40,6 +40,13 @@ class UnaryCall : public Call<Request, Response>, public UnaryReading {
     wire().Fail(failure);
   }
 
+ protected:
+  // Ends the call with a serialized response, of which `bytes` count toward the connection's budget.
+  void FinishEncoded(const grpc::ByteBuffer& response, size_t bytes) {
+    Leave(bytes, nullptr);
+    wire().WriteAndEnd(response);
+  }
+
  private:
   // The memory that gRPC takes for a call, without the answer.
   static constexpr size_t kCallBytes = 4 << 10;

@@ -86,7 +86,7 @@ TEST(ClusterTest, LimitsAreNamedAtTheDoor) {
   const auto key = client->Put(std::string(4097, 'k'), "");
   EXPECT_TRUE(absl::IsInvalidArgument(key.status())) << key.status();
   EXPECT_THAT(key.status().message(), HasSubstr("4097 bytes; the limit is 4096"));
-  const auto value = client->Put("k", std::string((1 << 20) + 1, 'v'));
+  const auto value = client->Put("k", std::string((3 << 19) + 1, 'v'));
   EXPECT_TRUE(absl::IsInvalidArgument(value.status())) << value.status();
   EXPECT_FALSE(client->Get("").ok());
 }

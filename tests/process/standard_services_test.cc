@@ -129,8 +129,9 @@ TEST_F(ReflectionTest, ListsTheServices) {
   const ServerReflectionResponse response = Ask([](auto& request) { request.set_list_services("*"); });
   std::vector<std::string> names;
   for (const auto& service : response.list_services_response().service()) names.push_back(service.name());
-  EXPECT_THAT(names, UnorderedElementsAre("decree.v1.KV", "decree.v1.Admin", "grpc.health.v1.Health",
-                                          "grpc.reflection.v1alpha.ServerReflection"));
+  EXPECT_THAT(names, testing::IsSupersetOf({"decree.v1.KV", "decree.v1.Admin", "grpc.health.v1.Health",
+                                            "grpc.reflection.v1alpha.ServerReflection", "decree.v1.Watches",
+                                            "etcdserverpb.KV"}));
 }
 
 // With what it answers a tool can build every message of a service.

@@ -13,14 +13,16 @@ add_library(decree_sim STATIC
   sim_client_reads.cc
   sim_client_service.cc
   sim_client_sessions.cc
+  sim_holder.cc
   sim_machine.cc
   sim_node.cc
   sim_service.cc
+  sim_watcher.cc
   simulation.cc
   swarm.cc
 )
 target_link_libraries(decree_sim
-  PUBLIC decree_test_support decree::rpc_service decree::kv
+  PUBLIC decree_test_support decree::rpc_coordination decree::kv
   PRIVATE nlohmann_json::nlohmann_json)
 
 add_executable(decree-sim decree_sim_main.cc)

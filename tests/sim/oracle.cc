@@ -151,13 +151,28 @@ void Oracle::OnApplied(NodeId node, std::span<const paxos::SlotCommands> slots,
 void Oracle::FollowInModel(std::span<const paxos::SlotCommands> slots, std::span<const paxos::CommandAnswer> answers) {
   const Slot first = slots.front().slot;
   CHECK_LE(first, modelled_.Next()) << "slots were applied unseen";
+  size_t timed = 0;
   for (const paxos::CommandAnswer& answer : answers) {
     if (answer.slot <= modelled_) continue;
     v1::CommandResult result;
     CHECK(result.ParseFromString(answer.bytes));
+    for (; timed < answer.slot.value() - first.value() + 1; ++timed) model_.AdvanceTo(slots[timed].log_time);
     model_.Follow(slots[answer.slot.value() - first.value()].commands[answer.index], result);
   }
+  for (; timed < slots.size(); ++timed) model_.AdvanceTo(slots[timed].log_time);
   modelled_ = std::max(modelled_, slots.back().slot);
+  for (const uint64_t lease : std::span(model_.expired()).subspan(expired_at_.size())) {
+    expired_at_.emplace(lease, queue_.now());
+    OnLeasePromised(lease, Instant());
+  }
+}
+
+void Oracle::OnLeasePromised(uint64_t lease, Instant until) {
+  Instant& promised = promised_until_[lease];
+  promised = std::max(promised, until);
+  const auto expired = expired_at_.find(lease);
+  CHECK(expired == expired_at_.end() || expired->second >= promised)
+      << "leases: " << lease << " expired " << ToMilliseconds(promised - expired->second) << " ms early";
 }
 
 void Oracle::OnInstalled(NodeId node, Slot slot, uint64_t digest) {

@@ -37,6 +37,8 @@ class Oracle {
   // A node was at work from now until `busy_until`, and then believes that it holds a lease until
   // `lease_until`.
   void OnLease(paxos::NodeId node, Instant busy_until, Instant lease_until);
+  // A client has learnt that its lease lasts until then, by the true time.
+  void OnLeasePromised(uint64_t lease, Instant until);
   void OnCrash(paxos::NodeId node);
   // A node has forgotten everything. If it was a member, it must say no more than who it is.
   void OnNewDisk(paxos::NodeId node);
@@ -90,6 +92,8 @@ class Oracle {
   std::map<SlotInBallot, paxos::EntryPtr> proposed_;
   std::map<paxos::NodeId, Belief> leases_;
   check::KvModel model_;
+  std::map<uint64_t, Instant> promised_until_;  // by client's lease
+  std::map<uint64_t, Instant> expired_at_;
   paxos::Slot modelled_;  // the last slot that it has followed
   paxos::Roster roster_;
   std::map<paxos::NodeId, paxos::Slot> chosen_index_;  // in the present life

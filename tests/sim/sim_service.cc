@@ -63,6 +63,10 @@ SimService::SimService(World& world, SimNode& host, paxos::Node& node, kv::State
                                         .lookups = *this,
                                         .scans = *this,
                                         .queue_delay = world.swarm.queue_delay});
+  // A small ring sends watchers to the history.
+  const size_t ring_bytes = host.id().value() % 2 == 0 ? 2 << 10 : 1 << 20;
+  coordination_.emplace(scheduler_, node, machine, *kv_, static_cast<rpc::Executor&>(*this),
+                        rpc::WatchLimits{.progress_every = Milliseconds(500), .ring_bytes = ring_bytes});
   link_timer_.Set(scheduler_.Now());
 }
 
@@ -70,6 +74,7 @@ void SimService::Stop() {
   is_stopped_ = true;
   answers_.Close();
   work_done_.clear();
+  coordination_.reset();
   kv_.reset();
 }
 
@@ -81,6 +86,7 @@ void SimService::BeforeTurn() {
 
 void SimService::AfterTurn() {
   kv_->AfterTurn();
+  coordination_->AfterTurn();
   FlushForwardAnswers();
 }
 
@@ -88,6 +94,11 @@ std::shared_ptr<rpc::Budget::Holder> SimService::TakerOf(const std::string& clie
   std::shared_ptr<rpc::Budget::Holder>& taker = takers_[client];
   if (taker == nullptr) taker = std::make_shared<rpc::Budget::Holder>(answers_, client, [client] { return client; });
   return taker;
+}
+
+rpc::AnyCallPtr SimService::DetachedCallerOf(uint32_t client) {
+  const std::string address = StrCat("ipv4:10.0.0.", client, ":1000");
+  return std::make_shared<rpc::DetachedCaller>(address, rpc::CallerIdentity(), TakerOf(rpc::ClientOf(address)));
 }
 
 void SimService::Run(std::function<void()> work, std::function<void()> done) {

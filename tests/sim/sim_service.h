@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "paxos/base/random.h"
+#include "rpc/service/coordination.h"
 #include "rpc/service/kv/kv_service.h"
 
 namespace decree::sim {
@@ -51,8 +52,15 @@ class SimService final : private rpc::Executor, private rpc::ForwardTransport {
   void Serve(Request request, CallOptions options, OnResponse<Response> respond) {
     auto call =
         std::make_shared<Call<Request, Response>>(*this, std::move(request), std::move(options), std::move(respond));
-    kv_->Serve(rpc::CallPtr<Request, Response>(std::move(call)));
+    if constexpr (std::is_same_v<Request, v1::RenewLeasesRequest>) {
+      coordination_->leases.Serve(rpc::RenewCall(std::move(call)));
+    } else {
+      kv_->Serve(rpc::CallPtr<Request, Response>(std::move(call)));
+    }
   }
+  rpc::Coordination& coordination() { return *coordination_; }
+  // For the calls of a stream.
+  rpc::AnyCallPtr DetachedCallerOf(uint32_t client);
   // Serves a write as if node `from` had forwarded it.
   void ServeForwarded(paxos::NodeId from, v1::ForwardedWrite write, OnForwardAnswer respond);
 
@@ -91,6 +99,7 @@ class SimService final : private rpc::Executor, private rpc::ForwardTransport {
   std::vector<std::function<void()>> work_done_;
   rpc::Timer work_timer_;
   std::optional<rpc::KvService> kv_;
+  std::optional<rpc::Coordination> coordination_;
 };
 
 template <typename Request, typename Response>

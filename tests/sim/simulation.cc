@@ -1,6 +1,7 @@
 #include "tests/sim/simulation.h"
 
 #include <algorithm>
+#include <list>
 #include <memory>
 #include <optional>
 #include <set>
@@ -14,7 +15,9 @@
 #include "tests/sim/nemesis.h"
 #include "tests/sim/operator.h"
 #include "tests/sim/sim_client.h"
+#include "tests/sim/sim_holder.h"
 #include "tests/sim/sim_node.h"
+#include "tests/sim/sim_watcher.h"
 #include "tests/support/linearizability.h"
 
 namespace decree::sim {
@@ -70,6 +73,7 @@ class Simulation {
       node->Boot();
     }
     for (const auto& client : clients_) client->Begin();
+    BeginCoordination();
     if (world_.swarm.compaction_gap_max > Duration::zero()) CompactLater();
     calm_faults_.Begin(options_.faulty);
     world_.queue.After(world_.swarm.calm_before, [this] { nemesis_->Begin(); });
@@ -81,6 +85,7 @@ class Simulation {
     nemesis_->Stop();
     operator_.Stop();
     for (const auto& client : clients_) client->Stop();
+    for (SimHolder& holder : holders_) holder.Stop();
     if (HasBegun()) ExpectEverything();
     return {.hash = world_.trace.hash(),
             .virtual_time = world_.queue.now().time_since_epoch(),
@@ -90,6 +95,25 @@ class Simulation {
   }
 
  private:
+  void BeginCoordination() {
+    Random random(options_.seed ^ 0x6c6561736573);
+    if (!world_.swarm.uses_service || options_.clocks_beyond_margin || random.Chance(0.3)) return;
+    for (uint32_t id = 100; id < 103; ++id) holders_.emplace_back(world_, nodes_, id, random.Fork()).Step();
+    for (const char* const prefix : {"", "m", "lock"})
+      watchers_.emplace_back(world_, nodes_, prefix, random.Fork()).Step();
+  }
+
+  void ExpectCoordinationToSettle() {
+    const check::KvModel& model = world_.oracle.model();
+    const Duration limit = Seconds(120) + SnapshotTime();
+    CHECK(RunUntil([&] { return model.lease_count() == 0; }, limit)) << "leases: one does not expire; " << Describe();
+    for (SimWatcher& watcher : watchers_) {
+      CHECK(RunUntil([&] { return watcher.revision() == model.revision(); }, limit))
+          << "watches: one does not catch up; " << Describe();
+      watcher.Stop();
+    }
+  }
+
   // Anybody may ask for it at any time.
   void CompactLater() {
     world_.queue.After(compactions_.Between(Milliseconds(1), world_.swarm.compaction_gap_max), [this] {
@@ -110,6 +134,7 @@ class Simulation {
     CHECK(RunUntil([this] { return operator_.IsIdle(); }, Seconds(120) + SnapshotTime()))
         << "rule 9: a change of the members does not end; " << Describe();
     ExpectProgress();
+    ExpectCoordinationToSettle();
     calm_faults_.Strike();
     lag_faults_.Inject();
     ExpectCatchUp();
@@ -355,6 +380,8 @@ class Simulation {
   SeenCells seen_;
   std::vector<std::unique_ptr<SimClient>> clients_;
   std::unique_ptr<SimClient> last_client_;
+  std::list<SimHolder> holders_;
+  std::list<SimWatcher> watchers_;
 };
 
 }  // namespace

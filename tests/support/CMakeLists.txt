@@ -11,7 +11,8 @@ add_library(decree_test_support STATIC
   contained_file_system.cc
   freshness_check.cc
   history.cc
-  kv_model.cc kv_model_transactions.cc
+  kv_model.cc
+  kv_model_coordination.cc kv_model_transactions.cc
   linearizability.cc
   random_requests.cc
   revision_check.cc

@@ -181,11 +181,13 @@ void KvModel::ExpectRecords(const kv::View& view, const CommandResult& result) c
 
 void KvModel::Follow(std::string_view bytes, const CommandResult& result) {
   const std::optional<v1::Command> command = kv::ParseCommand(bytes);
-  if (!command.has_value() || !kv::DoesSomethingToKeys(*command) || IsRefusedBySession(result)) return;
+  if (!command.has_value() || IsRefusedBySession(result)) return;
+  const bool is_on_leases = kv::IsLeaseCommand(*command);
+  if (!is_on_leases && !kv::DoesSomethingToKeys(*command)) return;
   const auto [answer, is_new] = answers_.try_emplace({command->session(), command->number()});
   if (is_new || command->session() == 0) {
-    answer->second = Execute(*command);
-    if (answer->second.changed()) ++revision_;
+    answer->second = is_on_leases ? ExecuteOnLeases(*command, result.leases().granted()) : Execute(*command);
+    if (!is_on_leases && answer->second.changed()) ++revision_;
     answer->second.set_revision(revision_);
     answer->second.set_store_epoch(1);
   }
@@ -210,7 +212,7 @@ CommandResult KvModel::Execute(const v1::Command& command) {
 }
 
 CommandResult KvModel::Write(const v1::Command& command) {
-  if (command.has_put()) return Set(command.put().key(), command.put().value(), command.put().return_previous());
+  if (command.has_put()) return Put(command.put());
   if (command.has_delete_()) return Delete(command.delete_().key(), command.delete_().return_previous());
   if (command.has_delete_range()) return DeleteRange(command.delete_range());
   if (command.has_counter()) return Count(command.counter());
@@ -222,7 +224,7 @@ CommandResult KvModel::Write(const v1::Command& command) {
   CHECK(command.has_compare_and_swap()) << "model: an unknown operation: " << command.ShortDebugString();
   const v1::CompareAndSwapOperation& swap = command.compare_and_swap();
   const bool swaps = swap.expected_absent() ? !Exists(Get(swap.key())) : Meets(Get(swap.key()), swap);
-  return swaps ? Set(swap.key(), swap.value(), true) : Look(swap.key(), true);
+  return swaps ? Set(swap.key(), swap.value(), true, swap.lease()) : Look(swap.key(), true);
 }
 
 CommandResult KvModel::DeleteRange(const v1::DeleteRangeOperation& del) {
@@ -286,10 +288,21 @@ CommandResult KvModel::Look(const std::string& key, bool tells) const {
   return result;
 }
 
-CommandResult KvModel::Set(const std::string& key, const std::string& value, bool tells) {
+CommandResult KvModel::Put(const v1::PutOperation& put) {
+  const KeyValue kv = Get(put.key());
+  if (!Exists(kv) && (put.keep_value() || put.keep_lease())) return Refused(CommandResult::REFUSAL_KEY_NOT_FOUND);
+  return Set(put.key(), put.keep_value() ? kv.value() : put.value(), put.return_previous(),
+             put.keep_lease() ? std::nullopt : std::optional(put.lease()));
+}
+
+CommandResult KvModel::Set(const std::string& key, const std::string& value, bool tells,
+                           std::optional<uint64_t> lease) {
+  if (lease.value_or(0) != 0 && !IsAlive(*lease))
+    return Refused(CommandResult::REFUSAL_LEASE_NOT_FOUND, Look(key, false));
   CommandResult result = Look(key, tells);
   KeyValue kv = Get(key);
   kv.set_value(value);
+  kv.set_lease(lease.value_or(kv.lease()));
   kv.set_create_revision(Or(kv.create_revision(), revision_ + 1));
   kv.set_version(kv.version() + 1);
   Change(key, kv);

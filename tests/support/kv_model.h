@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "decree/v1/coordination.pb.h"
 #include "decree/v1/kv.pb.h"
 #include "decree/v1/log.pb.h"
 #include "kv/view.h"
@@ -34,6 +35,16 @@ class KvModel {
   void ExpectHistory(const kv::View& view, v1::HistoryRequest request) const;
   void ExpectRead(const kv::View& view, const v1::Command& command) const;
   void ExpectRecords(const kv::View& view, const v1::CommandResult& result) const;
+
+  // Call it before the commands of each slot.
+  void AdvanceTo(paxos::LogTime time) { now_ns_ = std::max(now_ns_, time.value()); }
+  size_t lease_count() const { return leases_.size(); }
+  // The leases that have expired, in that order.
+  const std::vector<uint64_t>& expired() const { return expired_; }
+  // The events with their previous records that a watch of the prefix has in these revisions, inclusive.
+  std::vector<v1::WatchEvent> EventsIn(const std::string& prefix, uint64_t first, uint64_t last) const;
+  // The key under the prefix with the lowest create revision.
+  v1::KeyValue HolderAt(const std::string& prefix, uint64_t revision) const;
 
   uint64_t revision() const { return revision_; }
   // What the key holds now. If there is no such key, all its numbers are 0.
@@ -65,11 +76,24 @@ class KvModel {
   v1::CommandResult Count(const v1::CounterOperation& counter);
   v1::CommandResult Append(const v1::AppendOperation& append);
   v1::CommandResult Look(const std::string& key, bool tells) const;
-  v1::CommandResult Set(const std::string& key, const std::string& value, bool tells);
+  v1::CommandResult Put(const v1::PutOperation& put);
+  v1::CommandResult Set(const std::string& key, const std::string& value, bool tells,
+                        std::optional<uint64_t> lease = {});
+  // This one raises `revision_` by itself. `granted` is the id that the state machine has chosen.
+  v1::CommandResult ExecuteOnLeases(const v1::Command& command, uint64_t granted);
+  void Revoke(uint64_t lease, v1::CommandResult& result);
+  bool IsAlive(uint64_t lease) const;
   v1::CommandResult Delete(const std::string& key, bool tells);
   void Change(const std::string& key, v1::KeyValue kv);
 
   uint64_t revision_ = 1;
+  struct Term {
+    uint64_t ttl_ms = 0;
+    uint64_t renewed_ns = 0;
+  };
+  uint64_t now_ns_ = 0;
+  std::map<uint64_t, Term> leases_;
+  std::vector<uint64_t> expired_;
   std::map<uint64_t, std::vector<v1::KeyValue>> changes_;               // by revision and sub-revision
   std::map<std::string, std::map<uint64_t, v1::KeyValue>> keys_;        // by key and revision
   std::map<uint64_t, std::vector<v1::KeyValue>> deleted_;               // by ranges, by revision

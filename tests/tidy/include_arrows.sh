@@ -71,28 +71,28 @@ in_kv() {  # ROOM ROOMS-IT-MAY-INCLUDE
 }
 in_kv store 'store'
 in_kv keys 'store|keys'
-in_kv operations 'store|keys|operations'
+in_kv operations 'store|keys|leases|operations'
 in_kv sessions 'store|keys|sessions'
 in_kv history 'store|keys|history'
 in_kv snapshot 'store|keys|snapshot'
 check bench 'bench/|rpc/|kv/|paxos/|decree/|etcd/|absl/|grpc' ""
-check rpc 'rpc/|kv/|paxos/|decree/|absl/|grpc' "$leveldb"
+check rpc 'rpc/|kv/|paxos/|decree/|etcd/|absl/|grpc' "$leveldb"
 
 shared='rpc/common/|decree/(v1/|tls_options\.h|page_keys\.h|read_options\.h)|absl/|grpc|paxos/base/'
 # The headers of common/ and loop/ that include no gRPC.
-plain='rpc/common/(failure|host_port|legacy_status|printable|range_pages|read_modes|read_token|recent_problems)\.h'
+plain='rpc/common/(failure|host_port|legacy_status|lock_key|printable|range_pages|read_modes|read_token|recent_problems)\.h'
 plain+='|rpc/loop/(executor|scheduler|timer)\.h|decree/(v1/[a-z]+\.pb\.h|page_keys\.h|read_options\.h)|absl/|paxos/base/'
 check rpc/common "$shared" "$leveldb"
 check rpc/loop "rpc/loop/|$shared" "$leveldb"
 check rpc/limits "rpc/limits/|$plain" "$leveldb|$grpc"
 check rpc/service "rpc/(limits|service)/|kv/|paxos/|$plain" "$leveldb|$grpc"
-for header in common/{failure,host_port,legacy_status,printable,range_pages,read_modes,read_token,recent_problems} \
+for header in common/{failure,host_port,legacy_status,lock_key,printable,range_pages,read_modes,read_token,recent_problems} \
     loop/{executor,scheduler,timer}; do
   check "rpc/$header.h" "$plain" "$grpc"
 done
 check rpc/transport "rpc/(limits|loop|transport)/|rpc/service/call\.h|$shared" "$leveldb"
 check rpc/peer "rpc/(limits|loop|peer|transport)/|rpc/service/(forwarde[a-z_]+|admin/node_problem)\.h|paxos/|$shared" "$leveldb"
-check rpc/api "rpc/(api|limits|loop|service|transport)/|$shared" "$leveldb"
+check rpc/api "rpc/(api|limits|loop|service|transport)/|etcd/|$shared" "$leveldb"
 check rpc/monitoring "rpc/monitoring/|rpc/transport/(http|method_metrics)\.h|paxos/core/protocol/|$shared" "$leveldb"
 check rpc/server/process "rpc/server/(process/|server_options\.h)|$shared" "$leveldb|$grpc"
 check rpc/server/directory "rpc/server/(directory/|server_options\.h)|rpc/loop/|decree/client\.h|kv/|paxos/|$shared" "$leveldb|$grpc"

@@ -29,7 +29,7 @@ options: {}
 
 resources:
   requests: {cpu: 500m, memory: 512Mi}
-  limits: {memory: 1Gi}
+  limits: {memory: 2Gi}
 nodeSelector: {}
 tolerations: []
 

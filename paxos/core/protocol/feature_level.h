@@ -35,9 +35,11 @@ inline constexpr uint32_t kTransactionsLevel = 4;
 inline constexpr uint32_t kOwnSessionsLevel = 5;
 // Since 0.9.0: a command can make the revision jump ahead, which a restored cluster does first.
 inline constexpr uint32_t kRevisionJumpLevel = 6;
+// Since 0.10.0: leases, values above 1 MiB, and the options of puts and ranges that etcd's API needs.
+inline constexpr uint32_t kLeasesLevel = 7;
 
 // What this program speaks: all levels up to this one.
-inline constexpr uint32_t kSpokenLevel = kRevisionJumpLevel;
+inline constexpr uint32_t kSpokenLevel = kLeasesLevel;
 
 // kFailedPrecondition: what to install where the cluster has come to this level, and the program is too old for it.
 Status NeedsNewerVersion(const FeatureLevel& level);

@@ -77,16 +77,9 @@ void KvApi::Offer(Methods& methods, Method method) {
 }
 
 void KvApi::OfferStreamRange(Methods& methods, Budget& answers) {
-  using Streamed = StreamedCall<v1::RangeRequest, v1::RangeResponse>;
-  const Streamed::Serve serve = [this](const RangeCall& call) {
-    service_.Serve(call,
-                   [&streamed = static_cast<Streamed&>(*call)](auto then) { streamed.SendPart(std::move(then)); });
-  };
-  Method method = KvMethod("StreamRange", Access::kRead);
-  method.default_timeout = Duration::max();
-  methods.Add<v1::RangeRequest, v1::RangeResponse>(
-      std::move(method), [this, &answers, serve](std::unique_ptr<ServerCall> wire) {
-        std::make_shared<Streamed>(std::move(wire), admission_, answers, serve)->Begin();
+  OfferStreamed<v1::RangeRequest, v1::RangeResponse>(
+      methods, KvMethod("StreamRange", Access::kRead), admission_, answers, [this](const auto& call) {
+        service_.Serve(call, [&streamed = *call](auto then) { streamed.SendPart(std::move(then)); });
       });
 }
 

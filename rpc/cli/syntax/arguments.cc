@@ -1,5 +1,6 @@
 #include "rpc/cli/syntax/arguments.h"
 
+#include "absl/strings/numbers.h"
 #include "rpc/cli/line_format.h"
 #include "rpc/common/options/checks.h"
 #include "rpc/common/options/read_option.h"
@@ -31,6 +32,21 @@ CLI::Validator Unescaped() {
     return std::string();
   };
   return CLI::Validator(unescape, "");
+}
+
+CLI::Option* AddLeaseId(CLI::App& command, const char* name, uint64_t& lease, const std::string& what) {
+  const auto parse = [name, &lease](const std::string& text) {
+    if (absl::SimpleHexAtoi(text, &lease) && lease != 0) return;
+    throw CLI::ValidationError(
+        name,
+        StrCat("\"", Escape(text), "\" is not a lease id; give it in hexadecimal, as `decree lease grant` prints it"));
+  };
+  return OnlyOnce(command.add_option_function<std::string>(name, parse, what))->type_name("ID");
+}
+
+CLI::Option* AddTtl(CLI::App& command, const char* name, Duration& ttl, const std::string& what) {
+  CLI::Option* const option = AddDuration(command, name, ttl, what, Seconds(1), std::chrono::hours(87'600));
+  return ttl == Duration::zero() ? option->default_str("") : option;
 }
 
 constexpr char kEscapes[] = ". Escapes: \\\\ \\t \\n \\xHH";

@@ -24,6 +24,7 @@ struct Arguments {
   std::string prefer;
   TlsOptions tls;
   Output output;
+  std::optional<size_t> words_after_dashes;  // if the line has a "--"
 
   std::string key;
   std::vector<std::string> keys;
@@ -34,6 +35,8 @@ struct Arguments {
   uint64_t from_line = 1;
   ExportRequest export_request;
   v1::RequestHeader header;  // with the guard
+  uint64_t lease = 0;
+  Duration ttl = Duration::zero();  // if set, the write gets a new lease
   bool tells_previous = false;
   bool is_sure = false;
   uint64_t session = 0;
@@ -53,6 +56,7 @@ struct Arguments {
 
 // `arguments` must outlive `app`.
 void AddKeyCommands(CLI::App& app, Arguments& arguments);
+void AddCoordinationCommands(CLI::App& app, Arguments& arguments);
 void AddFileCommands(CLI::App& app, Arguments& arguments);
 void AddClusterCommands(CLI::App& app, Arguments& arguments);
 
@@ -64,6 +68,8 @@ void AddRevision(CLI::App& command, uint64_t& revision);
 CLI::Option* AddKey(CLI::App& command, std::string& key, const std::string& what);
 CLI::Option* AddKeys(CLI::App& command, std::vector<std::string>& keys);
 CLI::Option* AddPrefix(CLI::App& command, const char* name, std::string& prefix, const std::string& what);
+CLI::Option* AddLeaseId(CLI::App& command, const char* name, uint64_t& lease, const std::string& what);
+CLI::Option* AddTtl(CLI::App& command, const char* name, Duration& ttl, const std::string& what);
 CLI::Validator Unescaped();
 
 }  // namespace decree::rpc::cli

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "kv/limits.h"
+#include "rpc/cli/leases.h"
 #include "rpc/cli/ranges.h"
 #include "rpc/cli/syntax/arguments.h"
 #include "rpc/cli/txn/format.h"
@@ -61,6 +62,12 @@ void AddGuard(CLI::App& command, Arguments& arguments) {
                "Write only if KEY exists and was created at REVISION; with revision 0, only if KEY is absent"))
       ->type_name("KEY@REVISION")
       ->transform(Unescaped());
+}
+
+void AddLeaseOptions(CLI::App& command, Arguments& arguments) {
+  AddTtl(command, "--ttl", arguments.ttl, "Delete the key after this time, through a new lease")
+      ->excludes(AddLeaseId(command, "--lease", arguments.lease,
+                            "Attach the key to this lease. Without --ttl or --lease the key stops expiring"));
 }
 
 CLI::Option* AddPrevious(CLI::App& command, Arguments& arguments) {
@@ -125,7 +132,10 @@ void RunWrite(Arguments& arguments, const Request& request) {
     if (!value.ok()) return Fail(arguments.output, value.status());
     if constexpr (requires { request.value(); }) request.set_value(*std::move(value));
     if constexpr (requires { request.suffix(); }) request.set_suffix(*std::move(value));
-    return Write(client, arguments.output, std::move(request));
+    return WithLease(client, arguments.output, arguments.lease, arguments.ttl, [&](uint64_t lease) {
+      if constexpr (requires { request.lease(); }) request.set_lease(lease);
+      return Write(client, arguments.output, std::move(request));
+    });
   };
 }
 
@@ -141,13 +151,15 @@ Request& MakeWrite(CLI::App& command, Arguments& arguments) {
 }
 
 void AddPut(CLI::App& app, Arguments& arguments) {
-  CLI::App* const put = AddCommand(app, "put", "Set the value of a key",
-                                   {"decree put colour blue", "date | decree put started -",
-                                    "decree put lock \"$HOSTNAME\" --if-absent", "decree put plan b --guard lock@17"});
+  CLI::App* const put =
+      AddCommand(app, "put", "Set the value of a key",
+                 {"decree put colour blue", "date | decree put started -", "decree put session/7 alice --ttl 30s",
+                  "decree put lock \"$HOSTNAME\" --if-absent", "decree put plan b --guard lock@17"});
   AddKey(*put, arguments.key, "The key, up to 4,096 bytes")->required();
   put->add_option("VALUE", arguments.value, "The value, without escapes, or - to read it from standard input")
       ->required();
   AddGuard(*put, arguments);
+  AddLeaseOptions(*put, arguments);
   CLI::Option* const previous = AddPrevious(*put, arguments);
   const CLI::Option* const if_absent =
       put->add_flag("--if-absent")
@@ -165,6 +177,7 @@ void AddCompareAndSwap(CLI::App& app, Arguments& arguments) {
                   "decree cas colour red --expect-version 3", "decree cas colour --with 'tr a-z A-Z'"});
   AddKey(*cas, arguments.key, "The key, up to 4,096 bytes")->required();
   AddGuard(*cas, arguments);
+  AddLeaseOptions(*cas, arguments);
   const auto shared_request = std::make_shared<v1::CompareAndSwapRequest>();
   auto& request = *shared_request;
   CLI::Option* const value =
@@ -181,6 +194,8 @@ void AddCompareAndSwap(CLI::App& app, Arguments& arguments) {
   cas->callback([&arguments, shared_request, value, with] {
     if (value->empty() == with->empty()) throw CLI::ValidationError("give either NEW or --with");
     if (with->empty()) return RunWrite(arguments, *shared_request);
+    if (arguments.lease != 0 || arguments.ttl != Duration::zero())
+      throw CLI::ValidationError("--with keeps the key's lease; leave out --ttl and --lease");
     arguments.has_session = true;
     arguments.run = [&arguments, command = with->as<std::string>()](Client& client) {
       return Update(client, arguments.output, Completed(arguments, v1::CompareAndSwapRequest()), command);
@@ -221,7 +236,7 @@ void AddAppend(CLI::App& app, Arguments& arguments) {
       ->required();
   AddField(*append, "--length-max", request, &v1::AppendRequest::set_length_max,
            "Reject the write if the value would exceed this many bytes")
-      ->check(Between(1, kv::kValueBytesMax));
+      ->check(Between(1, kv::kBaseValueBytesMax));
 }
 
 // An unset variable in a script gives an empty bound too.

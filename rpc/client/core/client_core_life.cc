@@ -118,7 +118,7 @@ std::optional<AttemptError> ClientCore::WhyNotAdmit(const Operation& operation, 
   if (operation.bytes > kRequestBytesMax) {
     return LocalError(absl::StatusCode::kInvalidArgument,
                       StrCat("the request takes ", operation.bytes, " bytes, more than the ", kRequestBytesMax,
-                             " that any may; a value has 1 MiB at most"));
+                             " that any may; a value has 1.5 MiB at most"));
   }
   if (HasRoomFor(operation)) return std::nullopt;
   return LocalError(absl::StatusCode::kResourceExhausted,

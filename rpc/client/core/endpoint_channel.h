@@ -6,6 +6,7 @@
 #include <grpcpp/channel.h>
 
 #include "decree/v1/admin.grpc.pb.h"
+#include "decree/v1/coordination.grpc.pb.h"
 #include "decree/v1/kv.grpc.pb.h"
 #include "rpc/common/renewing_channel.h"
 
@@ -13,13 +14,14 @@ namespace decree::rpc {
 
 struct EndpointStubs {
   explicit EndpointStubs(const std::shared_ptr<grpc::Channel>& to_endpoint)
-      : channel(to_endpoint), kv(to_endpoint), admin(to_endpoint) {}
+      : channel(to_endpoint), kv(to_endpoint), admin(to_endpoint), leases(to_endpoint) {}
 
   grpc_connectivity_state State() const { return channel->GetState(/*try_to_connect=*/false); }
 
   const std::shared_ptr<grpc::Channel> channel;
   v1::KV::Stub kv;
   v1::Admin::Stub admin;
+  v1::Leases::Stub leases;
 };
 
 using EndpointChannel = RenewingChannel<EndpointStubs>;

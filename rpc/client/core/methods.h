@@ -40,6 +40,8 @@ struct Method<kPrepareCall> {
                       grpc::CompletionQueue& queue) {
     if constexpr (std::is_same_v<Stub, v1::KV::Stub>) return (stubs.kv.*kPrepareCall)(&context, request, &queue);
     if constexpr (std::is_same_v<Stub, v1::Admin::Stub>) return (stubs.admin.*kPrepareCall)(&context, request, &queue);
+    if constexpr (std::is_same_v<Stub, v1::Leases::Stub>)
+      return (stubs.leases.*kPrepareCall)(&context, request, &queue);
   }
 };
 
@@ -100,6 +102,29 @@ struct MethodOf<v1::GetRequest> : Method<&v1::KV::Stub::PrepareAsyncGet> {
 template <>
 struct MethodOf<v1::RangeRequest> : Method<&v1::KV::Stub::PrepareAsyncRange> {
   static constexpr char kName[] = "range";
+};
+template <>
+struct MethodOf<v1::GrantLeaseRequest> : Method<&v1::Leases::Stub::PrepareAsyncGrant> {
+  static constexpr char kName[] = "grant lease";
+};
+template <>
+struct MethodOf<v1::RevokeLeaseRequest> : Method<&v1::Leases::Stub::PrepareAsyncRevoke> {
+  static constexpr char kName[] = "revoke lease";
+};
+template <>
+struct MethodOf<v1::RenewLeasesRequest> : Method<&v1::Leases::Stub::PrepareAsyncRenew> {
+  static constexpr char kName[] = "renew lease";
+  static constexpr auto kKind = Operation::Kind::kRepeatable;
+};
+template <>
+struct MethodOf<v1::GetLeaseRequest> : Method<&v1::Leases::Stub::PrepareAsyncGet> {
+  static constexpr char kName[] = "get lease";
+  static constexpr auto kKind = Operation::Kind::kRead;
+};
+template <>
+struct MethodOf<v1::ListLeasesRequest> : Method<&v1::Leases::Stub::PrepareAsyncList> {
+  static constexpr char kName[] = "list leases";
+  static constexpr auto kKind = Operation::Kind::kRead;
 };
 template <>
 struct MethodOf<v1::CompactRequest> : Method<&v1::KV::Stub::PrepareAsyncCompact> {

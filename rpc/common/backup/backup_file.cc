@@ -48,7 +48,7 @@ Status BackupFileWriter::Write(const v1::BackupBlock& block) {
     RETURN_IF_ERROR(file_->Keep(0));
     framing_ = {};
     changes_ = bytes_ = 0;
-    RETURN_IF_ERROR(Append(std::string(BackupFraming::kMagic)));
+    RETURN_IF_ERROR(Append(std::string(BackupFraming::MagicOf(block.head()))));
   }
   changes_ += static_cast<uint64_t>(block.changes().changes_size());
   return Append(framing_.Frame(block.SerializeAsString()));
@@ -83,9 +83,10 @@ StatusOr<std::unique_ptr<BackupFileReader>> BackupFileReader::Open(const std::st
   }
   std::string magic(BackupFraming::kMagic.size(), '\0');
   reader->in_->read(magic.data(), static_cast<std::streamsize>(magic.size()));
-  if (magic != BackupFraming::kMagic) {
-    return absl::FailedPreconditionError(
-        StrCat(path, ": this is no backup that this version reads; `decree backup` writes them"));
+  if (magic != BackupFraming::kMagic && magic != BackupFraming::kMagicWithLeases) {
+    return absl::FailedPreconditionError(StrCat(path,
+                                                ": this is no backup that this version reads; `decree backup` writes "
+                                                "them. To copy from etcd, use `etcdctl make-mirror`"));
   }
   reader->bytes_ = magic.size();
   ASSIGN_OR_RETURN(v1::BackupBlock first, reader->ReadBlock());
@@ -101,8 +102,17 @@ StatusOr<std::optional<v1::BackupChanges>> BackupFileReader::Next() {
     return std::optional(std::move(*block.mutable_changes()));
   }
   if (!block.has_end() || block.end().changes() != changes_) return Damaged("changes are missing");
-  if (in_->peek() != std::istream::traits_type::eof()) return Damaged("something follows its end");
+  if (!IsAtEnd()) return Damaged("something follows its end");
   return std::optional<v1::BackupChanges>();
+}
+
+bool BackupFileReader::IsAtEnd() {
+  constexpr size_t kSha256Bytes = 32;
+  const std::string padding = BackupFraming::EtcdPadding(bytes_);
+  std::string rest(padding.size() + kSha256Bytes + 1, '\0');
+  in_->read(rest.data(), static_cast<std::streamsize>(rest.size()));
+  const auto size = static_cast<size_t>(in_->gcount());
+  return size == 0 || (size == padding.size() + kSha256Bytes && rest.starts_with(padding));
 }
 
 StatusOr<v1::BackupBlock> BackupFileReader::ReadBlock() {

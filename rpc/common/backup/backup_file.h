@@ -19,6 +19,12 @@ class BackupFraming {
  public:
   // What the file begins with.
   static constexpr std::string_view kMagic = "DecreeB1";
+  static constexpr std::string_view kMagicWithLeases = "DecreeB2";
+  static std::string_view MagicOf(const v1::BackupHead& head) {
+    return head.leases().empty() ? kMagic : kMagicWithLeases;
+  }
+  // The zeros that follow a file of this size in etcd's Snapshot call, before its SHA-256.
+  static std::string EtcdPadding(uint64_t bytes) { return std::string((512 - bytes % 512) % 512, '\0'); }
 
   // The bytes of the next block, which is a serialised BackupBlock.
   std::string Frame(std::string_view block);
@@ -79,6 +85,8 @@ class BackupFileReader {
   explicit BackupFileReader(std::string path) : path_(std::move(path)) {}
 
   StatusOr<v1::BackupBlock> ReadBlock();
+  // Whether nothing follows, or only what etcd's Snapshot call adds.
+  bool IsAtEnd();
   Status Damaged(std::string_view what) const;
 
   const std::string path_;

@@ -1,5 +1,5 @@
 #pragma once
-// The client library: keys and values on a Decree cluster. This header brings all of it.
+// The client library: keys and values on a Decree cluster. watcher.h, mirror.h, lease.h and lock.h build on it.
 //
 //   auto client = decree::Client::Create({.endpoints = {"10.0.0.1:7001", "10.0.0.2:7001"}});
 //   if (!client.ok()) ...
@@ -30,6 +30,10 @@
 #include "decree/transaction.h"
 
 namespace decree {
+
+namespace rpc {
+class ResumingStream;
+}
 
 class Client {
  public:
@@ -115,6 +119,14 @@ class Client {
   Result<v1::AppendResponse> Append(std::string key, std::string suffix, const CallOptions& options = {});
   Result<v1::AppendResponse> Append(v1::AppendRequest request, const CallOptions& options = {});
 
+  // ---- Leases ----
+  // A `Lease` (lease.h) renews itself. These are for programs that manage the ids.
+
+  Result<v1::GrantLeaseResponse> GrantLease(std::chrono::milliseconds ttl, const CallOptions& options = {});
+  Result<v1::RevokeLeaseResponse> RevokeLease(uint64_t lease, const CallOptions& options = {});
+  // A missing lease is no error: see `has_info`.
+  Result<v1::GetLeaseResponse> GetLease(uint64_t lease, bool with_keys = false, const CallOptions& options = {});
+
   // ---- Writes that may have happened ----
   // The cluster remembers what became of such a write until this client has learnt it or given it up: for
   // `outcome_time` at most, and while it makes 32,768 further writes, or fewer if their answers fill the session.
@@ -147,6 +159,7 @@ class Client {
 
  private:
   friend class RangeReader;
+  friend class rpc::ResumingStream;
 
   explicit Client(ClientOptions options);
   // Starts the request and waits for it; or neither, where waiting is not allowed.

@@ -6,6 +6,7 @@
 
 #include "decree/result.h"
 #include "decree/v1/admin.pb.h"
+#include "decree/v1/coordination.pb.h"
 #include "decree/v1/kv.pb.h"
 
 namespace decree {
@@ -27,6 +28,11 @@ v1::CounterResponse Answer(const v1::MinRequest&);
 v1::AppendResponse Answer(const v1::AppendRequest&);
 v1::TxnResponse Answer(const v1::TxnRequest&);
 v1::OutcomeResponse Answer(const v1::OutcomeRequest&);
+v1::GrantLeaseResponse Answer(const v1::GrantLeaseRequest&);
+v1::RenewLeasesResponse Answer(const v1::RenewLeasesRequest&);
+v1::RevokeLeaseResponse Answer(const v1::RevokeLeaseRequest&);
+v1::GetLeaseResponse Answer(const v1::GetLeaseRequest&);
+v1::ListLeasesResponse Answer(const v1::ListLeasesRequest&);
 v1::CompactResponse Answer(const v1::CompactRequest&);
 v1::TransferLeadershipResponse Answer(const v1::TransferLeadershipRequest&);
 v1::ChangeMembersResponse Answer(const v1::ChangeMembersRequest&);

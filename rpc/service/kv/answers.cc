@@ -30,6 +30,7 @@ void FillEnd(const v1::CommandResult& result, v1::OutcomeResponse& response) {
     answer.set_changed(result.changed());
     answer.set_version(result.version());
     answer.set_deleted(result.range().keys());
+    answer.set_lease(result.leases().granted());
     if (result.has_numbers()) FillNumbers(result, answer);
     if (result.has_txn()) FillResponse(result, *answer.mutable_txn());
   } else if (result.refusal() == v1::CommandResult::REFUSAL_SETTLED) {
@@ -63,6 +64,7 @@ void FillStep(const Step& step, v1::TxnResult& told) {
       return told.mutable_get()->set_found(result.found());
     case v1::Command::kRange:
       told.mutable_range()->set_count(result.listing().count());
+      told.mutable_range()->set_total(result.listing().total());
       return told.mutable_range()->set_next(result.listing().next());
     case v1::Command::kTxn:
       return FillResponse(result, *told.mutable_txn());
@@ -160,6 +162,32 @@ Failure Unmet(v1::ErrorDetail::Reason reason, std::string text, const v1::Comman
   return failure;
 }
 
+// Nothing if the refusal is not one of feature level 7.
+std::optional<Failure> LeaseRefusalOf(const v1::CommandResult& result) {
+  using Detail = v1::ErrorDetail;
+  const auto not_found = [&](Detail::Reason reason, const char* text) {
+    Failure failure = Unmet(reason, text, result);
+    failure.code = StatusCode::kNotFound;
+    return failure;
+  };
+  switch (result.refusal()) {
+    case v1::CommandResult::REFUSAL_LEASE_NOT_FOUND:
+      return not_found(Detail::REASON_LEASE_NOT_FOUND, "the lease has expired, was revoked, or never existed");
+    case v1::CommandResult::REFUSAL_KEY_NOT_FOUND:
+      return not_found(Detail::REASON_KEY_NOT_FOUND, "the key does not exist, so it has no value or lease to keep");
+    case v1::CommandResult::REFUSAL_LEASE_EXISTS:
+      return Unmet(Detail::REASON_LEASE_EXISTS, "a lease with this id exists; let the cluster choose the id", result);
+    case v1::CommandResult::REFUSAL_LEASE_FULL:
+      return Unmet(Detail::REASON_LEASE_FULL,
+                   "the lease is at its limit of 10,000 keys or 1 MiB of key names; use another lease", result);
+    case v1::CommandResult::REFUSAL_TOO_MANY_LEASES:
+      return Unmet(Detail::REASON_TOO_MANY_LEASES,
+                   "the cluster is at its limit of 200,000 leases; revoke some, or let keys share a lease", result);
+    default:
+      return std::nullopt;
+  }
+}
+
 std::string GuardText(const v1::CommandResult& result) {
   if (!result.has_guard_key()) return "the guard fails: its key does not exist";
   return StrCat("the guard fails: its key was created at revision ", result.guard_key().create_revision());
@@ -193,6 +221,16 @@ void FillResponse(const v1::CommandResult& result, v1::CompareAndDeleteResponse&
 
 void FillResponse(const v1::CommandResult& result, v1::DeleteRangeResponse& response) {
   response.set_deleted(result.range().keys());
+  response.set_next(result.range().next());
+}
+
+void FillResponse(const v1::CommandResult& result, v1::GrantLeaseResponse& response) {
+  response.set_lease(result.leases().granted());
+  if (!result.leases().ttls_ms().empty()) response.set_ttl_ms(result.leases().ttls_ms(0));
+}
+
+void FillResponse(const v1::CommandResult& result, v1::RevokeLeaseResponse& response) {
+  response.set_deleted(result.range().keys());
 }
 
 void FillResponse(const v1::CommandResult& result, v1::PutIfAbsentResponse& response) {
@@ -217,6 +255,7 @@ void FillResponse(const v1::CommandResult& result, v1::TxnResponse& response) {
 
 void FillResponse(const v1::CommandResult& result, v1::CompactResponse& response) {
   response.set_oldest_revision(result.oldest_revision());
+  response.set_changed(result.changed());
 }
 
 void FillResponse(const v1::CommandResult& result, v1::OpenSessionResponse& response) {
@@ -271,6 +310,7 @@ Failure TooLarge(const std::string& text) { return RejectionOf(kv::TooLargeError
 Failure NoRoomForRead() { return Overloaded(kNoRoomForAnswer, kNotServed); }
 
 Failure RefusalOf(const v1::CommandResult& result) {
+  if (std::optional<Failure> failure = LeaseRefusalOf(result)) return *std::move(failure);
   using Detail = v1::ErrorDetail;
   switch (result.refusal()) {
     case v1::CommandResult::REFUSAL_GUARD:
@@ -345,6 +385,11 @@ bool IsVerdict(const Failure& failure) {
     case v1::ErrorDetail::REASON_NUMBER_REUSED:
     case v1::ErrorDetail::REASON_SETTLED:
     case v1::ErrorDetail::REASON_BELOW_FLOOR:
+    case v1::ErrorDetail::REASON_LEASE_NOT_FOUND:
+    case v1::ErrorDetail::REASON_LEASE_EXISTS:
+    case v1::ErrorDetail::REASON_LEASE_FULL:
+    case v1::ErrorDetail::REASON_TOO_MANY_LEASES:
+    case v1::ErrorDetail::REASON_KEY_NOT_FOUND:
       return true;
     default:
       return false;

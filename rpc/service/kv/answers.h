@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "decree/v1/coordination.pb.h"
 #include "decree/v1/kv.pb.h"
 #include "decree/v1/log.pb.h"
 #include "kv/sessions/sessions.h"
@@ -29,6 +30,8 @@ void FillResponse(const v1::CommandResult& result, v1::CounterResponse& response
 void FillResponse(const v1::CommandResult& result, v1::AppendResponse& response);
 void FillResponse(const v1::CommandResult& result, v1::TxnResponse& response);
 void FillResponse(const v1::CommandResult& result, v1::CompactResponse& response);
+void FillResponse(const v1::CommandResult& result, v1::GrantLeaseResponse& response);
+void FillResponse(const v1::CommandResult& result, v1::RevokeLeaseResponse& response);
 void FillResponse(const v1::CommandResult& result, v1::OpenSessionResponse& response);
 void FillResponse(const v1::CommandResult& result, v1::CloseSessionResponse& response);
 void FillResponse(const v1::CommandResult& result, v1::OutcomeResponse& response);

@@ -2,9 +2,12 @@
 
 #include <utility>
 
+#include <algorithm>
+
 #include "kv/command.h"
 #include "kv/key_range.h"
 #include "kv/sessions/sessions.h"
+#include "kv/transaction_shape.h"
 #include "paxos/core/protocol/feature_level.h"
 #include "rpc/common/read_token.h"
 #include "rpc/service/kv/transactions.h"
@@ -75,6 +78,54 @@ Status CheckOrder(const v1::RangeRequest& request) {
   return OkStatus();
 }
 
+// Looks at every field that a later level has added, because an older node would ignore it and diverge.
+uint32_t LevelOfOperation(const v1::Command& command) {
+  constexpr uint32_t kFirstLevel = 1;
+  const auto is_large = [](const auto&... values) { return ((values.size() > kv::kBaseValueBytesMax) || ...); };
+  const auto level = [](uint32_t base, bool needs_leases) { return needs_leases ? paxos::kLeasesLevel : base; };
+  switch (command.operation_case()) {
+    case v1::Command::kPut: {
+      const v1::PutOperation& put = command.put();
+      return level(kFirstLevel, put.lease() != 0 || put.keep_value() || put.keep_lease() || is_large(put.value()));
+    }
+    case v1::Command::kCompareAndSwap: {
+      const v1::CompareAndSwapOperation& swap = command.compare_and_swap();
+      return level(kFirstLevel, swap.lease() != 0 || is_large(swap.value(), swap.expected_value()));
+    }
+    case v1::Command::kOpenSession:
+      return command.open_session().id_base() != 0 ? paxos::kOwnSessionsLevel : kFirstLevel;
+    case v1::Command::kCompareAndDelete:
+      return level(paxos::kGuardsLevel, is_large(command.compare_and_delete().expected_value()));
+    case v1::Command::kDeleteRange:
+      return level(paxos::kGuardsLevel,
+                   command.delete_range().ignore_value_bytes() || command.delete_range().partial());
+    case v1::Command::kCounter:
+    case v1::Command::kAppend:
+      return level(paxos::kGuardsLevel, is_large(command.append().suffix()));
+    case v1::Command::kGet:
+    case v1::Command::kRange:
+      return level(paxos::kTransactionsLevel, command.range().with_total());
+    case v1::Command::kTxn:
+      return level(paxos::kTransactionsLevel, std::ranges::any_of(command.txn().compares(), [&](const auto& compare) {
+                     return is_large(compare.value());
+                   }));
+    case v1::Command::kJump:
+      return paxos::kRevisionJumpLevel;
+    case v1::Command::kGrantLease:
+    case v1::Command::kRevokeLease:
+    case v1::Command::kRenewLeases:
+    case v1::Command::kExpireLeases:
+      return paxos::kLeasesLevel;
+    case v1::Command::kDelete:
+    case v1::Command::kCloseSession:
+    case v1::Command::kSettle:
+    case v1::Command::kCompact:
+    case v1::Command::OPERATION_NOT_SET:
+      break;
+  }
+  return kFirstLevel;
+}
+
 }  // namespace
 
 // ---- Writes ----
@@ -85,6 +136,9 @@ v1::Command MakeCommand(v1::PutRequest& request) {
   put.mutable_key()->swap(*request.mutable_key());
   put.mutable_value()->swap(*request.mutable_value());
   put.set_return_previous(request.return_previous());
+  put.set_lease(request.lease());
+  put.set_keep_value(request.keep_value());
+  put.set_keep_lease(request.keep_lease());
   return command;
 }
 
@@ -101,6 +155,7 @@ v1::Command MakeCommand(v1::CompareAndSwapRequest& request) {
   v1::CompareAndSwapOperation& swap = *command.mutable_compare_and_swap();
   swap.mutable_key()->swap(*request.mutable_key());
   swap.mutable_value()->swap(*request.mutable_value());
+  swap.set_lease(request.lease());
   MoveExpectation(request, swap);
   if (request.has_expected_absent()) swap.set_expected_absent(request.expected_absent());
   if (swap.has_expected_version() && swap.expected_version() == 0) swap.set_expected_absent(true);
@@ -125,6 +180,8 @@ v1::Command MakeCommand(v1::DeleteRangeRequest& request) {
   del.set_max_create_revision(request.max_create_revision());
   del.set_keys_max(request.keys_max());
   del.set_bytes_max(request.bytes_max());
+  del.set_ignore_value_bytes(request.ignore_value_bytes());
+  del.set_partial(request.partial());
   del.set_return_previous(request.return_previous());
   return command;
 }
@@ -135,6 +192,7 @@ v1::Command MakeCommand(v1::PutIfAbsentRequest& request) {
   swap.mutable_key()->swap(*request.mutable_key());
   swap.mutable_value()->swap(*request.mutable_value());
   swap.set_expected_absent(true);
+  swap.set_lease(request.lease());
   return command;
 }
 
@@ -187,6 +245,19 @@ v1::Command MakeCommand(v1::CompactRequest& request) {
   return command;
 }
 
+v1::Command MakeCommand(v1::GrantLeaseRequest& request) {
+  v1::Command command = CommandFor(request.header());
+  command.mutable_grant_lease()->set_ttl_ms(request.ttl_ms());
+  command.mutable_grant_lease()->set_lease(request.lease());
+  return command;
+}
+
+v1::Command MakeCommand(v1::RevokeLeaseRequest& request) {
+  v1::Command command = CommandFor(request.header());
+  command.mutable_revoke_lease()->set_lease(request.lease());
+  return command;
+}
+
 v1::Command MakeCommand(v1::OpenSessionRequest& request) {
   v1::Command command = UnnumberedCommandFor(request.header());
   *command.mutable_open_session()->mutable_limits() = kv::ToWire(kv::SessionLimits());
@@ -207,10 +278,11 @@ v1::Command MakeCommand(v1::OutcomeRequest& request) {
 }
 
 uint32_t LevelOf(const v1::Command& command) {
-  if (command.open_session().id_base() != 0) return paxos::kOwnSessionsLevel;
-  if (command.has_txn()) return paxos::kTransactionsLevel;
-  const bool is_of_first = !command.has_guard() && command.operation_case() <= v1::Command::kCompact;
-  return is_of_first ? paxos::FeatureLevel().number : paxos::kGuardsLevel;
+  uint32_t level = std::max(LevelOfOperation(command), command.has_guard() ? paxos::kGuardsLevel : 0);
+  kv::VisitParts(
+      command.txn(), [](const v1::Comparison&) {},
+      [&level](const v1::Command& operation) { level = std::max(level, LevelOfOperation(operation)); });
+  return level;
 }
 
 Status Check(const v1::Command& command) {
@@ -227,6 +299,8 @@ Status Check(const v1::Command& command) {
       return absl::InvalidArgumentError("a compaction belongs to no session; leave it out");
     case v1::Command::kJump:
       return absl::InvalidArgumentError("only the leader itself proposes a revision jump");
+    case v1::Command::kExpireLeases:
+      return absl::InvalidArgumentError("only the leader itself expires leases");
     case v1::Command::kCloseSession:
       if (command.session() != 0) return OkStatus();
       return absl::InvalidArgumentError("the session to close is not given");

@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "decree/v1/coordination.pb.h"
 #include "decree/v1/kv.pb.h"
 #include "decree/v1/log.pb.h"
 #include "paxos/base/status.h"
@@ -25,6 +26,9 @@ v1::Command MakeCommand(v1::AppendRequest& request);
 // Of the request, only its header and its read mode are left.
 v1::Command MakeCommand(v1::TxnRequest& request);
 v1::Command MakeCommand(v1::CompactRequest& request);
+// The caller must set the base of the id.
+v1::Command MakeCommand(v1::GrantLeaseRequest& request);
+v1::Command MakeCommand(v1::RevokeLeaseRequest& request);
 // The caller must set the owner.
 v1::Command MakeCommand(v1::OpenSessionRequest& request);
 v1::Command MakeCommand(v1::CloseSessionRequest& request);

@@ -107,22 +107,39 @@ void KvService::Serve(CallPtr<Request, Response> call) {
 }
 
 void KvService::Serve(CallPtr<v1::OpenSessionRequest, v1::OpenSessionResponse> call) {
-  if (leadership_.ClusterId() != 0) return OpenSession(call);
-  const std::optional<Duration> time_left = LetIn(*call, OkStatus());
-  if (!time_left.has_value()) return;
-  // The cluster has begun, and has its id, by the time that a read may be served.
-  reader_.Start({.time_left = *time_left}, [this, call](const std::optional<Failure>& failure, const Assurance&) {
-    failure.has_value() ? call->Fail(leadership_.NoLeader(kNotCarriedOut)) : OpenSession(call);
+  WhenBegun(call, [this, call] { OpenSession(call); });
+}
+
+void KvService::Serve(CallPtr<v1::GrantLeaseRequest, v1::GrantLeaseResponse> call) {
+  WhenBegun(call, [this, call] {
+    v1::Command command = MakeCommand(call->request());
+    command.mutable_grant_lease()->set_id_base(IdBase());
+    ServeWrite(call, std::move(command));
   });
 }
 
-void KvService::OpenSession(const CallPtr<v1::OpenSessionRequest, v1::OpenSessionResponse>& call) {
+uint64_t KvService::IdBase() const {
   // Ids stay below 2^53 for long, so that readers of JSON do not round them.
   constexpr int kUnusedBits = 12;
+  return leadership_.ClusterId() >> kUnusedBits;
+}
+
+void KvService::WhenBegun(const AnyCallPtr& call, std::function<void()> then) {
+  if (leadership_.ClusterId() != 0) return then();
+  const std::optional<Duration> time_left = LetIn(*call, OkStatus());
+  if (!time_left.has_value()) return;
+  // The cluster has begun, and has its id, by the time that a read may be served.
+  reader_.Start({.time_left = *time_left},
+                [this, call, then = std::move(then)](const std::optional<Failure>& failure, const Assurance&) {
+                  failure.has_value() ? call->Fail(leadership_.NoLeader(kNotCarriedOut)) : then();
+                });
+}
+
+void KvService::OpenSession(const CallPtr<v1::OpenSessionRequest, v1::OpenSessionResponse>& call) {
   v1::Command command = MakeCommand(call->request());
   v1::OpenSessionOperation& open = *command.mutable_open_session();
   open.set_owner(ClientOf(call->caller()));
-  if (leadership_.Level() >= paxos::kOwnSessionsLevel) open.set_id_base(leadership_.ClusterId() >> kUnusedBits);
+  if (leadership_.Level() >= paxos::kOwnSessionsLevel) open.set_id_base(IdBase());
   ServeWrite(call, std::move(command));
 }
 
@@ -144,6 +161,7 @@ template <typename Request, typename Response>
 void KvService::AnswerWrite(const CallPtr<Request, Response>& call, const WriteEnd& end) {
   call->trace().dispatched = end.dispatched;
   if (end.failure.has_value()) return call->Fail(*end.failure);
+  acknowledged_ = std::max(acknowledged_, end.result.revision());
   FillHeader(end.node, {leadership_.ClusterTag(), end.result.revision()}, end.result.store_epoch(),
              *call->response().mutable_header());
   FillResponse(end.result, call->response());
@@ -232,6 +250,15 @@ void KvService::ServeRead(const CallPtr<Request, Response>& call, const Status& 
             std::move(answer));
 }
 
+void KvService::WhenLinearizable(const AnyCallPtr& call, std::function<void()> read) {
+  const std::optional<Duration> time_left = LetIn(*call, OkStatus());
+  if (!time_left.has_value()) return;
+  reader_.Start({.time_left = *time_left},
+                [call, read = std::move(read)](const std::optional<Failure>& failure, const Assurance&) {
+                  failure.has_value() ? call->Fail(*failure) : read();
+                });
+}
+
 void KvService::FillOwnHeader(v1::ResponseHeader& header) const {
   const kv::State& state = machine_.state();
   FillHeader(leadership_.self(), {leadership_.ClusterTag(), state.revision}, state.epoch, header);
@@ -278,8 +305,11 @@ void KvService::FillGet(std::optional<kv::KeyRecord> record, Call<v1::GetRequest
 }
 
 void KvService::Serve(RangeCall call, Scans::SendPart send_part) {
-  ServeRead(call, Check(call->request()),
-            [this, call, send_part](const Assurance& assurance) { scans_.Answer(call, assurance, send_part); });
+  const bool has_total = call->request().with_total();
+  ServeRead(
+      call,
+      has_total ? absl::InvalidArgumentError("with_total is for transactions; use count_only") : Check(call->request()),
+      [this, call, send_part](const Assurance& assurance) { scans_.Answer(call, assurance, send_part); });
 }
 
 void KvService::Serve(HistoryCall call) {
@@ -333,6 +363,7 @@ template void KvService::Serve(CallPtr<v1::AddRequest, v1::CounterResponse>);
 template void KvService::Serve(CallPtr<v1::MaxRequest, v1::CounterResponse>);
 template void KvService::Serve(CallPtr<v1::MinRequest, v1::CounterResponse>);
 template void KvService::Serve(CallPtr<v1::AppendRequest, v1::AppendResponse>);
+template void KvService::Serve(CallPtr<v1::RevokeLeaseRequest, v1::RevokeLeaseResponse>);
 template void KvService::Serve(CallPtr<v1::CompactRequest, v1::CompactResponse>);
 template void KvService::Serve(CallPtr<v1::CloseSessionRequest, v1::CloseSessionResponse>);
 

@@ -2,6 +2,7 @@
 // The key-value service of a node. It checks requests and answers them, whatever protocol they came by.
 // rpc/README.md follows a put and a get through it, and says what it takes to add a method.
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -10,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "decree/v1/coordination.pb.h"
 #include "decree/v1/kv.pb.h"
 #include "kv/state_machine.h"
 #include "paxos/node/node.h"
@@ -53,6 +55,7 @@ class KvService {
   void Serve(TxnCall call);
   void Serve(OutcomeCall call);
   void Serve(CallPtr<v1::OpenSessionRequest, v1::OpenSessionResponse> call);
+  void Serve(CallPtr<v1::GrantLeaseRequest, v1::GrantLeaseResponse> call);
   // Serves a write that another node has forwarded.
   void OnForwarded(const ForwardedCall& call);
   // The error for a large write that is not worth reading, if writes are being shed.
@@ -69,12 +72,26 @@ class KvService {
   // Whether this node has a usable store and reaches a quorum, so that a load balancer should send it requests. An
   // election does not change it.
   bool IsReady() const;
+  // ---- For the services on top of this one ----
+
+  // Admits the call, and runs `read` once the local state has every acknowledged write. Otherwise it fails the call.
+  void WhenLinearizable(const AnyCallPtr& call, std::function<void()> read);
+  // For an answer from this node's state as it is now.
+  void FillOwnHeader(v1::ResponseHeader& header) const;
+  // The newest revision that this node has applied or acknowledged. A follower acknowledges a write before applying it.
+  uint64_t NewestRevision() const { return std::max(machine_.state().revision, acknowledged_); }
+  const Leadership& leadership() const { return leadership_; }
+  Writer& writer() { return writer_; }
+
   uint64_t stale_reads() const { return reader_.stale_reads(); }
   v1::WriteCounts write_counts() const { return writer_.Counts(); }
   // What is wrong, for the operator.
   std::vector<std::string> Problems() const;
 
  private:
+  // Runs `then` once the cluster has its id, or fails the call.
+  void WhenBegun(const AnyCallPtr& call, std::function<void()> then);
+  uint64_t IdBase() const;
   void OpenSession(const CallPtr<v1::OpenSessionRequest, v1::OpenSessionResponse>& call);
   template <typename Request, typename Response>
   void ServeWrite(const CallPtr<Request, Response>& call, v1::Command command);
@@ -99,8 +116,6 @@ class KvService {
   void TellWhenRoom(const CallPtr<Request, Response>& call, const v1::CommandResult& result);
   template <typename Request, typename Response>
   void BringRecords(const CallPtr<Request, Response>& call, const v1::CommandResult& result);
-  // For an answer from this node's state as it is now.
-  void FillOwnHeader(v1::ResponseHeader& header) const;
   // Whether this node's state has come as far as the records that `result` tells.
   bool HasRecords(const v1::CommandResult& result) const;
 
@@ -127,6 +142,7 @@ class KvService {
   Reader reader_;
   Scans scans_;
   uint64_t leadership_changes_ = 0;
+  uint64_t acknowledged_ = 0;
   bool has_seen_leader_ = false;
 };
 

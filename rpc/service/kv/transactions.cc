@@ -77,6 +77,7 @@ void MoveRange(v1::RangeRequest& request, v1::RangeOperation& range) {
   range.set_reverse(request.reverse());
   range.set_keys_only(request.keys_only());
   range.set_count_only(request.count_only());
+  range.set_with_total(request.with_total());
   range.set_min_create_revision(request.min_create_revision());
   range.set_max_create_revision(request.max_create_revision());
   range.set_min_mod_revision(request.min_mod_revision());

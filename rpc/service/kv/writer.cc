@@ -62,7 +62,8 @@ class Writer::Write final : public WriteLine::Job, public std::enable_shared_fro
         id_(command.session(), command.number()),
         needed_(kv::MayAddToKeys(command) ? paxos::Room::kForAll : paxos::Room::kToFree),
         level_(LevelOf(command)),
-        work_(kv::WorkOf(command)),
+        skips_queue_(command.has_renew_leases()),
+        work_(writer.machine_.WorkOf(command)),
         client_(work_ == 0              ? std::string()
                 : options.was_forwarded ? caller
                                         : ClientOf(caller)),
@@ -89,6 +90,7 @@ class Writer::Write final : public WriteLine::Job, public std::enable_shared_fro
     in_line_since_ = writer_.loop_.RoughlyNow();
     if (work_ > 0 && writer_.leadership_.IsOwn()) return AwaitRoomForWork();
     state_ = State::kInLine;
+    if (skips_queue_) return static_cast<void>(OnTurn(in_line_since_, /*is_crowded=*/false));
     writer_.line_.Enter(shared_from_this(), claim_, in_line_since_);
   }
 
@@ -477,6 +479,7 @@ class Writer::Write final : public WriteLine::Job, public std::enable_shared_fro
   const RequestId id_;
   const paxos::Room needed_;  // on the disks of a quorum
   const uint32_t level_;      // that the cluster must have
+  const bool skips_queue_;    // so that overload does not expire leases
   const size_t work_;         // that it may cause beyond its size
   const std::string client_;  // whose turn it takes, if there is such work
   const WriteLine::Claim claim_;

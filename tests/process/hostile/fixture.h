@@ -21,7 +21,7 @@
 
 namespace decree::process {
 
-// The limit of a node with default options, beside its caches, of which these tests use next to nothing.
+// The `--memory` of these nodes. It excludes the caches, of which these tests use next to nothing.
 inline constexpr uint64_t kMemoryMax = 512 * kMiB;
 inline constexpr uint64_t kCachesMax = 92 * kMiB;
 inline constexpr char kLarge[] = "large";
@@ -59,7 +59,7 @@ class StallWatch {
 
 class HostileTest : public testing::Test {
  protected:
-  explicit HostileTest(const std::vector<std::string>& options = {})
+  explicit HostileTest(const std::vector<std::string>& options = {"--memory=512MiB"})
       : stalls_(std::make_unique<StallWatch>()),
         cluster_(3, {.init = {}, .serve = options}),
         leader_(cluster_.AwaitLeader()),

@@ -63,13 +63,13 @@ expect 1 bash -c '"$DECREE_BIN/decree" export - >&-' && says "cannot be written"
 [ ! -e /dev/full ] || expect 1 bash -c '"$DECREE_BIN/decree" get put >/dev/full' && says "standard output cannot be written"
 
 # ---- Bytes in, the same bytes out ----
-head -c 1048576 /dev/urandom >"$work/bytes"
+head -c 1572864 /dev/urandom >"$work/bytes"
 expect 0 decree put bytes - <"$work/bytes"
 decree get bytes | cmp - "$work/bytes" || fail "bytes do not come back as they were"
 expect 0 decree put empty ""
 expect 0 decree get empty && [ ! -s "$work/out" ]
-head -c 1048577 /dev/zero >"$work/bytes"
-expect 2 decree put bytes - --json <"$work/bytes" && says "the limit is 1048576 bytes" && says REASON_TOO_LARGE
+head -c 1572865 /dev/zero >"$work/bytes"
+expect 2 decree put bytes - --json <"$work/bytes" && says "the limit is 1572864 bytes" && says REASON_TOO_LARGE
 expect 2 decree put "" x && says "the key is empty"
 expect 2 decree get "" && says "the key is empty"
 expect 0 decree put bytes kept
@@ -397,9 +397,9 @@ expect 2 decree count --range a b --range c d && says "more than once"
 expect 0 decree count a --timeout 500 && says "has no unit and is read as 8m20s"
 
 # ---- Upgrades ----
-expect 0 decree upgrade finish --dry-run && says "Nothing was changed" && says "speaks feature level 6"
-expect 0 decree upgrade finish && says "Every member speaks feature level 6"
-expect 0 decree upgrade finish --json && says '"feature_level":6'
+expect 0 decree upgrade finish --dry-run && says "Nothing was changed" && says "speaks feature level 7"
+expect 0 decree upgrade finish && says "Every member speaks feature level 7"
+expect 0 decree upgrade finish --json && says '"feature_level":7'
 expect 2 decree upgrade
 
 # ---- One command takes one slot of the log ----

@@ -184,6 +184,7 @@ class Server(ClusterTest):
         self.assertTrue(self.exchange(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", port=101).startswith(b"HTTP/1.1 400 "))
 
     def test_a_client_that_hoards_connections_loses_its_own(self):
+        self.launcher = ["prlimit", "--nofile=1024"]
         self.start_cluster(count=1)
         scraper = http.client.HTTPConnection("127.0.0.1", self.port + 1, timeout=60, source_address=("127.0.0.2", 0))
         self.addCleanup(scraper.close)

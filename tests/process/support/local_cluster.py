@@ -20,6 +20,8 @@ BIN = Path(os.environ.get("DECREE_BIN", TOP / "build/bin"))
 DECREED = os.environ.get("DECREED", BIN / "decreed")
 # Small enough that a few dozen megabytes make a node that was away need a snapshot.
 SHORT_LOG = ["--segment-size=16MiB", "--tail-size=1MiB", "--log-keep-max=1MiB", "--checkpoint-size=1MiB"]
+# For tests whose clients do not retry, so that a busy machine causes no election.
+STEADY_LEADER = ["--election-timeout-min=4s", "--election-timeout-max=6s"]
 
 
 def wait_for(condition, seconds=90):
@@ -57,6 +59,7 @@ class ClusterTest(unittest.TestCase):
         self.addCleanup(shutil.rmtree, self.work)
         self.port = self.reserve_ports()
         self.nodes = {}
+        self.launcher = []  # a command that runs each node
         self.addCleanup(self.print_logs_of_failure)
 
     def reserve_ports(self):
@@ -100,7 +103,7 @@ class ClusterTest(unittest.TestCase):
 
     def start(self, node, *flags, command="serve"):
         own = [f"--data={self.work}/n{node}", f"--listen-http={self.http_address(node)}"]
-        self.nodes[node] = self.spawn(f"n{node}", [DECREED, command, *own, *flags])
+        self.nodes[node] = self.spawn(f"n{node}", [*self.launcher, DECREED, command, *own, *flags])
 
     def stop(self, node, how=signal.SIGTERM):
         self.nodes[node].send_signal(how)

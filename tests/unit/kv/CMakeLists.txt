@@ -5,10 +5,12 @@ decree_test(NAME kv_test LABEL unit
     compaction_test.cc
     flush_watch_test.cc
     full_disk_test.cc
+    event_page_test.cc
     key_codec_test.cc
     key_index_test.cc
     key_operations_test.cc
     key_range_test.cc
+    leases_test.cc
     legacy_test.cc
     needs_test.cc
     newest_records_test.cc

@@ -91,7 +91,10 @@ TEST_F(CompactionTest, DeletedKeysLeaveNothing) {
   }
   kv_->ApplyOne(CompactCommand(kv_->machine().state().revision));
   RemoveAll();
-  EXPECT_THAT(Records(), IsEmpty());
+  EXPECT_EQ(Records().size(), 2u) << "the newest delete and its signpost stay, for watches";
+  kv_->Apply({PutCommand("z", ""), CompactCommand(0)});
+  RemoveAll();
+  EXPECT_EQ(Records().size(), 2u) << "the head and the change of z";
 }
 
 // Against a model, with closings of the store that lose what LevelDB had in memory: all that was applied since is

@@ -34,7 +34,7 @@ TEST_F(KeyOperationsTest, ACounterNeverWrapsAround) {
 }
 
 TEST_F(KeyOperationsTest, NoAppendMakesAValueTooLarge) {
-  kv_.ApplyOne(PutCommand("k", std::string(kValueBytesMax - 1, 'v')));
+  kv_.ApplyOne(PutCommand("k", std::string(kBaseValueBytesMax - 1, 'v')));
   EXPECT_TRUE(Do("append {key: 'k' suffix: 's'}").changed());
   EXPECT_EQ(Do("append {key: 'k' suffix: 's'}").refusal(), v1::CommandResult::REFUSAL_TOO_LONG);
 }
@@ -53,10 +53,11 @@ TEST_F(KeyOperationsTest, ARangeGoesInOneRevisionOrNotAtAll) {
   EXPECT_EQ(kv_.ValueOf("k9999"), "(none)");
 
   EXPECT_EQ(kv_.machine().view()->RecordsOf(results[3]).value().size(), kBudgetKeys);
-  kv_.ApplyOne(CompactCommand(0));
+  kv_.Apply({PutCommand("newest", ""), CompactCommand(0)});
   while (kv_.RemoveSome()) kv_.Apply({});
   EXPECT_FALSE(kv_.machine().view()->RecordsOf(results[3]).has_value());
-  kv_.machine().view()->VisitChanges({}, [](const KeyChange& left) { return ADD_FAILURE() << left.key, false; });
+  kv_.machine().view()->VisitChanges(
+      {}, [](const KeyChange& left) { return left.key == "newest" || (ADD_FAILURE() << left.key, false); });
 }
 
 TEST_F(KeyOperationsTest, ASingleKeyOfAnySizeIsWithinTheBudget) {

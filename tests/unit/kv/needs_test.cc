@@ -35,7 +35,7 @@ TEST(NeedsTest, KeysAreFoundInTheBytes) {
 TEST(NeedsTest, WhoAsksForLessIsChargedLess) {
   const auto work = [](const std::string& text) { return WorkOf(FromText<v1::Command>(text)); };
   EXPECT_EQ(work("put {key: 'k'}"), 0u);
-  EXPECT_EQ(work("append {}"), kValueBytesMax);
+  EXPECT_EQ(work("append {}"), kBaseValueBytesMax);
   EXPECT_EQ(work("append {length_max: 100}"), 100u);
   EXPECT_LT(work("delete_range {keys_max: 1}"), work("delete_range {}"));
   EXPECT_EQ(work("txn {compares {key: 'k' value: 'v'} then {put {}} otherwise {get {}}}"), 0u);

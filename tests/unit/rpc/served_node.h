@@ -117,7 +117,7 @@ class ServedNode {
   ClientServices& services() { return *services_; }
   Port& port() { return port_; }
   Admission& admission() { return admission_; }
-  Budget& answers() { return answers_; }
+  Budget& answers() { return answers_.ordinary; }
   KeptMessages& transport() { return transport_; }
   std::string address() const { return StrCat("127.0.0.1:", port_.number()); }
 
@@ -135,10 +135,11 @@ class ServedNode {
   ShiftedClock clock_;
   const PeerIdentity own_{.cluster = "test", .self = paxos::Self(1), .founding = 42, .address = {}};
   EventLoop loop_{clock_};
-  Budget answers_{loop_, {}};
+  ResponsePools answers_{loop_};
   Admission admission_;
   Admission forwarded_{loop_, {}};
-  Port port_{loop_, answers_, Port::Options{.address = "127.0.0.1:0", .message_bytes_max = kClientMessageBytesMax}};
+  Port port_{loop_, answers_.ordinary,
+             Port::Options{.address = "127.0.0.1:0", .message_bytes_max = kClientMessageBytesMax}};
   check::LogInMemory log_;
   paxos::SimulatedFileSystem files_{1};
   check::ManualEnv env_;

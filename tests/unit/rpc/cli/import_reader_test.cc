@@ -44,8 +44,8 @@ TEST(ImportReaderTest, WhatNoNodeWouldTakeIsRefusedWithItsLine) {
   EXPECT_THAT(ReadAll("a\t1\r\n").error, HasSubstr("line 1: it ends in CR LF"));
   EXPECT_EQ(ReadAll("a\t1\\x0d\n").keys.front().second, "1\r");
   EXPECT_THAT(ReadAll(std::string(5000, 'k') + "\t1\n").error, HasSubstr("line 1: the key has 5000 bytes"));
-  EXPECT_THAT(ReadAll("k\t" + std::string((1 << 20) + 1, 'v')).error, HasSubstr("line 1: the value has 1048577 bytes"));
-  EXPECT_THAT(ReadAll("k\t1\nk\t" + std::string(5 << 20, 'v')).error, HasSubstr("line 2: it has more bytes than"));
+  EXPECT_THAT(ReadAll("k\t" + std::string((3 << 19) + 1, 'v')).error, HasSubstr("line 1: the value has 1572865 bytes"));
+  EXPECT_THAT(ReadAll("k\t1\nk\t" + std::string(7 << 20, 'v')).error, HasSubstr("line 2: it has more bytes than"));
   EXPECT_EQ(ReadAll("k\t" + std::string(1 << 20, 'v')).keys.front().second.size(), size_t{1} << 20);
 }
 

@@ -191,9 +191,9 @@ TEST_F(ServerOptionsTest, HelpIsNoError) {
 
 TEST_F(ServerOptionsTest, TheMemoryHasRoomForCachesAndRequests) {
   const size_t by_default = ServerOptions().MemoryMax();
-  EXPECT_EQ(by_default >> 20, 512 + 48 + 40 + 4u);
+  EXPECT_EQ(by_default >> 20, 1024 + 48 + 40 + 4u);
   for (const char* const option :
-       {"--memory=513MiB", "--key-index=49MiB", "--record-cache=41MiB", "--block-cache=5MiB", "--pending-max=49MiB"}) {
+       {"--memory=1025MiB", "--key-index=49MiB", "--record-cache=41MiB", "--block-cache=5MiB", "--pending-max=49MiB"}) {
     const CommandLine line = Parse({"serve", "--data", "/d", option});
     ASSERT_EQ(line.action, Action::kRun) << err_.str();
     EXPECT_EQ(line.server.MemoryMax(), by_default + (1 << 20)) << option;

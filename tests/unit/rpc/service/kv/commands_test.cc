@@ -102,8 +102,8 @@ TEST(CommandsTest, WhatAnotherNodeForwardsIsCheckedLikewise) {
   command.mutable_put()->set_key("");
   EXPECT_THAT(std::string(Check(command).message()), HasSubstr("the key is empty"));
   command.mutable_put()->set_key("k");
-  command.mutable_put()->set_value(std::string((1 << 20) + 1, 'v'));
-  EXPECT_THAT(std::string(Check(command).message()), HasSubstr("the limit is 1048576"));
+  command.mutable_put()->set_value(std::string((3 << 19) + 1, 'v'));
+  EXPECT_THAT(std::string(Check(command).message()), HasSubstr("the limit is 1572864"));
   command.mutable_settle();
   EXPECT_THAT(std::string(Check(command).message()), HasSubstr("session and number"));
 }

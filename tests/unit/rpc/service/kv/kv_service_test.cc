@@ -237,12 +237,20 @@ TEST_F(KvServiceTest, WhatIsOverALimitIsRefusedWithTheLimit) {
   };
   expect_refusal(Put(MakePut("", "v")), "key");
   expect_refusal(Put(MakePut(std::string(4097, 'k'), "v")), "4096");
-  expect_refusal(Put(MakePut("k", std::string((1 << 20) + 1, 'v'))), "1048576");
+  expect_refusal(Put(MakePut("k", std::string((3 << 19) + 1, 'v'))), "1572864");
   expect_refusal(Get(""), "key");
   v1::CompareAndSwapRequest swap;
   swap.set_key("k");
   expect_refusal(Ask<v1::CompareAndSwapResponse>("CompareAndSwap", swap), "names what it expects");
   EXPECT_EQ(node_.admission().requests(), 0u);
+}
+
+TEST_F(KvServiceTest, LeasesAndLargerValuesWaitForTheUpgrade) {
+  v1::PutRequest leased = MakePut("k", "v");
+  leased.set_lease(7);
+  for (const v1::PutRequest& put : {leased, MakePut("k", std::string((1 << 20) + 1, 'v'))}) {
+    EXPECT_THAT(Put(put).status.error_message(), HasSubstr("needs feature level 7"));
+  }
 }
 
 TEST_F(KvServiceTest, ARequestOfASessionIsCarriedOutOnce) {

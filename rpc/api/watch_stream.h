@@ -1,0 +1,93 @@
+#pragma once
+// What the watch streams of all protocols share: flow control between a `WatchSession` and the wire.
+//
+// Not thread-safe.
+
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "rpc/service/watch/watch_service.h"
+#include "rpc/transport/stream.h"
+
+namespace decree::rpc {
+
+// Two range bounds, or a lock's name and value.
+inline constexpr size_t kStreamRequestBytesMax = 16 << 10;
+
+// `KeyValue` is the message of either protocol.
+template <typename KeyValue>
+void FillFromChange(const kv::RecordedChange& change, KeyValue& kv) {
+  const kv::KeyCounters& counters = change.record.counters;
+  kv.set_key(change.key);
+  kv.set_value(change.record.value);
+  kv.set_create_revision(counters.create_revision);
+  kv.set_mod_revision(counters.modified.main);
+  kv.set_version(counters.version);
+  kv.set_lease(counters.lease);
+}
+
+template <typename In, typename Out>
+class WatchStream : public Stream<In, Out>, private WatchSink {
+ protected:
+  WatchStream(StreamGroup& group, std::unique_ptr<ServerCall> wire, WatchService& watches)
+      : Stream<In, Out>(group, std::move(wire)), watches_(watches) {}
+
+  virtual bool NeedsQuorum() const = 0;
+  virtual void OnRequest(const In& request) = 0;
+  // Returns false if it has removed the watch, so that no further fragment follows.
+  virtual bool OnUpdate(const WatchUpdate& update) = 0;
+
+  bool IsReady() override { return !this->has_ended() && !this->wire().is_writing() && HasOrAwaitsCapacity(); }
+  void OnClosed() override {
+    if (session_ != nullptr) session_->Close();
+  }
+
+  // Serves the waiting request and sends events, as far as there is capacity.
+  void Resume() {
+    if (this->has_ended() || session_ == nullptr) return;
+    // Clients join consecutive fragments, so no other response may come between them.
+    if (request_.has_value() && !is_in_revision_ && HasOrAwaitsCapacity()) {
+      OnRequest(*std::exchange(request_, std::nullopt));
+      this->Read();
+    }
+    session_->Pump();
+  }
+
+  WatchSession& session() { return *session_; }
+
+ private:
+  void OnMessage() final {
+    if (!this->Take(request_.emplace())) return;
+    if (session_ == nullptr) {
+      if (const std::optional<Failure> obstacle = watches_.FindObstacle(NeedsQuorum())) return this->Fail(*obstacle);
+      session_ = watches_.Open(this->wire().connection()->client(), NeedsQuorum(), *this);
+    }
+    Resume();
+  }
+
+  void OnHalfClosed() final {
+    if (session_ == nullptr) StreamBase::OnHalfClosed();
+  }
+  void OnDrained() final { Resume(); }
+  void Deliver(const WatchUpdate& update) final { is_in_revision_ = OnUpdate(update) && update.is_fragment; }
+  void Abort(const Failure& failure) final { this->Fail(failure); }
+
+  bool HasOrAwaitsCapacity() {
+    if (this->HasCapacity()) return true;
+    if (std::exchange(awaits_capacity_, true)) return false;
+    this->AwaitCapacity([this] {
+      awaits_capacity_ = false;
+      Resume();
+    });
+    return false;
+  }
+
+  WatchService& watches_;
+  std::shared_ptr<WatchSession> session_;
+  std::optional<In> request_;
+  bool is_in_revision_ = false;
+  bool awaits_capacity_ = false;
+};
+
+}  // namespace decree::rpc

@@ -1,0 +1,169 @@
+#include "rpc/cli/locks.h"
+
+#include <algorithm>
+#include <csignal>
+#include <iostream>
+#include <thread>
+#include <utility>
+
+#include "decree/lock.h"
+#include "decree/watcher.h"
+#include "paxos/base/posix_clock.h"
+#include "rpc/cli/child_process.h"
+#include "rpc/cli/interruption.h"
+#include "rpc/cli/json_output.h"
+#include "rpc/cli/line_format.h"
+#include "rpc/cli/watch.h"
+
+namespace decree::rpc::cli {
+namespace {
+
+constexpr Duration kCheckLockEvery = Milliseconds(20);
+// From SIGTERM to SIGKILL, if another process may hold the lock already.
+constexpr Duration kGraceAfterDeletion = Seconds(1);
+
+// Notices when the lock's key is deleted or its lease is lost.
+class LockMonitor {
+ public:
+  LockMonitor(Lease& lease, const Lock& lock)
+      : lease_(lease),
+        thread_([this, guard = lock.guard()](const std::stop_token& stop) { AwaitDeletion(guard, stop); }) {}
+
+  // Empty while the lock is held.
+  std::string WhyLost() const {
+    if (is_deleted_) return "its key was deleted, or its lease has ended";
+    if (lease_.lost().stop_requested()) return lease_.status().message();
+    return lease_.remaining() == Duration::zero() ? "the lease was not renewed in time" : "";
+  }
+
+  // When the command must have ended.
+  Time Deadline() {
+    const Time now = PosixClock().Now();
+    if (is_deleted_ || absl::IsNotFound(lease_.status()))
+      return deadline_ = std::min(deadline_, now + kGraceAfterDeletion);
+    return deadline_ = now + lease_.remaining();
+  }
+
+ private:
+  void AwaitDeletion(const v1::Guard& guard, const std::stop_token& stop) {
+    for (; !stop.stop_requested() && !is_deleted_; std::this_thread::sleep_for(kCheckLockEvery)) {
+      const Result<v1::GetResponse> current = lease_.client().Get(guard.key(), {.stop = stop});
+      if (!current.ok()) continue;
+      is_deleted_ = current->kv().create_revision() != guard.create_revision();
+      v1::CreateWatch watch;
+      watch.set_key(guard.key());
+      watch.set_from_revision(current->header().revision() + 1);
+      const Result<std::unique_ptr<Watcher>> watcher = Watcher::Create(lease_.client(), watch, {.stop = stop});
+      if (watcher.ok()) (*watcher)->Next({.timeout = Seconds(2), .stop = stop}).IgnoreError();
+    }
+  }
+
+  Lease& lease_;
+  Time deadline_ = kTimeNever;
+  std::atomic<bool> is_deleted_ = false;
+  std::jthread thread_;
+};
+
+std::string GuardText(const Lock& lock) { return StrCat(Escape(lock.guard().key()), "@", lock.token()); }
+
+int HoldUntilInterrupted(const Output& output, Lease& lease, const Lock& lock) {
+  if (output.json) {
+    PrintJson(std::cout, {{"token", lock.token()}, {"guard", GuardText(lock)}, {"lease", LeaseText(lease.id())}});
+  } else {
+    std::cout << GuardText(lock) << '\n';
+  }
+  std::cout.flush();
+  for (const LockMonitor monitor(lease, lock); InterruptedBy() == 0; std::this_thread::sleep_for(kCheckLockEvery)) {
+    if (const std::string why = monitor.WhyLost(); !why.empty())
+      return Fail(output, absl::AbortedError("the lock is lost: " + why));
+  }
+  return kDone;
+}
+
+int RunUnderLock(const Output& output, const LockJob& job, Lease& lease, const Lock& lock) {
+  LockMonitor monitor(lease, lock);
+  GuardedProcess process;
+  const Variables variables{{"DECREE_TOKEN", StrCat(lock.token())},
+                            {"DECREE_GUARD", GuardText(lock)},
+                            {"DECREE_LEASE", LeaseText(lease.id())}};
+  if (const Status started =
+          process.Start(job.command, WithConnectionOf(lease.client(), variables), monitor.Deadline());
+      !started.ok()) {
+    Fail(output, started);
+    return absl::IsNotFound(started) ? 127 : 126;  // as in a shell
+  }
+  bool is_forwarded = false;
+  for (std::string why;; std::this_thread::sleep_for(kCheckLockEvery)) {
+    const std::optional<int> code = process.Poll();
+    if (why.empty() && !(why = monitor.WhyLost()).empty()) process.Signal(SIGTERM);
+    if (code.has_value())
+      return why.empty() ? *code
+                         : Fail(output, absl::AbortedError("the lock is lost, and the command was stopped: " + why));
+    process.SetDeadline(monitor.Deadline());
+    if (InterruptedBy() != 0 && !std::exchange(is_forwarded, true)) process.Signal(InterruptedBy());
+  }
+}
+
+void WarnOfPermanentHolder(Client& client, const Output& output, const std::string& name) {
+  v1::RangeRequest request;
+  request.set_prefix(name + "/");
+  request.set_keys_only(true);
+  request.set_limit(100);
+  const Result<v1::RangeResponse> queue = client.Range(request);
+  if (!queue.ok()) return;
+  for (const v1::KeyValue& kv : queue->kvs()) {
+    if (kv.lease() != 0) continue;
+    return Warn(output, StrCat("the key ", Escape(kv.key()),
+                               " has no lease and blocks this lock; delete it, or choose another name"));
+  }
+}
+
+}  // namespace
+
+int HoldLock(Client& client, const Output& output, const LockJob& job) {
+  const Result<std::unique_ptr<Lease>> lease =
+      Lease::Grant(client, std::chrono::ceil<std::chrono::milliseconds>(job.ttl));
+  if (!lease.ok()) return Fail(output, lease.status());
+  WarnOfPermanentHolder(client, output, job.name);
+  const std::stop_token stop = StopTokenOfSignals();
+  const bool waits = job.wait != Duration::zero();
+  const Result<std::unique_ptr<Lock>> lock =
+      waits ? Lock::Acquire(**lease, job.name, job.value, {.timeout = job.wait, .stop = stop})
+            : Lock::TryAcquire(**lease, job.name, job.value, {.stop = stop});
+  if (InterruptedBy() != 0) return kInterrupted + InterruptedBy();
+  if (lock.ok() ? *lock == nullptr : waits && absl::IsDeadlineExceeded(lock.status())) {
+    Fail(output, lock.ok() ? absl::AbortedError("lock: another client holds it") : Status(lock.status()));
+    return kRefused;
+  }
+  if (!lock.ok()) return Fail(output, lock.status());
+  const int code =
+      job.command.empty() ? HoldUntilInterrupted(output, **lease, **lock) : RunUnderLock(output, job, **lease, **lock);
+  if (!(*lease)->lost().stop_requested() && (*lease)->Revoke().is_transient())
+    Warn(output, "the lock could not be released, and will expire after its TTL");
+  return code;
+}
+
+int ObserveLock(Client& client, const Output& output, const std::string& name, uint64_t count) {
+  // An unreachable cluster is an error only at the start.
+  if (const auto reached = client.Get(name + "/"); !reached.ok()) return Fail(output, reached.status());
+  LockObserver observer(client, name);
+  bool was_connected = true;
+  for (uint64_t printed = 0; (count == 0 || printed < count) && HasReader();) {
+    const Result<std::optional<v1::KeyValue>> holder = observer.Next({.timeout = Seconds(1)});
+    if (!holder.ok() && !absl::IsDeadlineExceeded(holder.status())) return Fail(output, holder.status());
+    const CallStatus connection = observer.connection();
+    if (std::exchange(was_connected, connection.ok()) && !connection.ok())
+      Warn(output, "the leader is unknown until a node responds: " + connection.message());
+    if (!holder.ok()) continue;
+    ++printed;
+    const v1::KeyValue kv = holder->value_or(v1::KeyValue());
+    if (output.json) {
+      PrintJson(std::cout, {{"token", kv.create_revision()}, {"leader", holder->has_value() ? ToJson(kv) : nullptr}});
+    } else {
+      std::cout << kv.create_revision() << '\t' << Escape(kv.value()) << '\n';
+    }
+  }
+  return kDone;
+}
+
+}  // namespace decree::rpc::cli

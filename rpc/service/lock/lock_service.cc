@@ -1,0 +1,280 @@
+#include "rpc/service/lock/lock_service.h"
+
+#include <utility>
+
+#include "rpc/common/lock_key.h"
+#include "rpc/service/kv/answers.h"
+
+namespace decree::rpc {
+namespace {
+
+constexpr size_t kLockWaitersMax = 10'000;
+constexpr size_t kLockNameBytesMax = 4000;
+// An unused queue stays until the next sweep, unless there are this many.
+constexpr size_t kCachedLockQueuesMax = 1024;
+constexpr Duration kSweepLockQueuesEvery = Seconds(5);
+constexpr int kWithdrawalsMax = 5;
+
+template <typename Operation>
+LockService::Cancel CancellerOf(const std::shared_ptr<Operation>& operation) {
+  return [weak = std::weak_ptr(operation)] {
+    if (const std::shared_ptr<Operation> alive = weak.lock()) alive->Cancel();
+  };
+}
+
+}  // namespace
+
+// One call of `Acquire`.
+//
+// A client may repeat the call at another node before this one notices that the client has gone. Every call therefore
+// writes the key anew, and deletes it only while its own write is the latest.
+class LockService::Waiter final : public LockQueue::Listener, public std::enable_shared_from_this<Waiter> {
+ public:
+  Waiter(LockService& service, AnyCallPtr caller, v1::AcquireRequest request, OnAcquired on_acquired,
+         OnFailure on_failure)
+      : service_(service),
+        caller_(std::move(caller)),
+        request_(std::move(request)),
+        key_(LockKeyOf(request_.name(), request_.lease())),
+        on_acquired_(std::move(on_acquired)),
+        on_failure_(std::move(on_failure)) {}
+
+  void Start() {
+    ++service_.waiters_;
+    service_.Join(caller_, request_.name(), key_, shared_from_this(), queue_);
+    if (failure_.has_value()) return End();
+    v1::PutRequest put;
+    put.set_key(key_);
+    put.set_value(std::move(*request_.mutable_value()));
+    put.set_lease(request_.lease());
+    const auto on_written = [this](const v1::PutResponse& response) {
+      written_at_ = response.header().revision();
+      is_creator_ = response.version() == 1;
+      is_waiting_ = true;
+      OnChange();
+    };
+    service_.kv_.Serve(
+        MakeSubCall<v1::PutResponse>(caller_, std::move(put), on_written,
+                                     [self = shared_from_this()](const Failure& failure) { self->Fail(failure); }));
+  }
+
+  void Cancel() {
+    on_acquired_ = nullptr;
+    on_failure_ = nullptr;
+    OnChange();
+  }
+
+ private:
+  bool is_cancelled() const { return on_acquired_ == nullptr; }
+
+  void OnChange() override {
+    if (!is_waiting_) return;
+    if (failure_.has_value()) {
+      // After UNAVAILABLE the client continues at another node, and keeps its place.
+      const bool keeps_place = failure_->code == absl::StatusCode::kUnavailable && !is_cancelled();
+      if (is_creator_ && !keeps_place) return Withdraw();
+      failure_->detail.set_outcome(v1::ErrorDetail::OUTCOME_UNKNOWN);
+      return End();
+    }
+    if (queue_->revision() < written_at_) return;
+    const v1::KeyValue* const own = queue_->Find(key_);
+    if (own == nullptr || own->create_revision() > written_at_) {
+      return Fail(WithReason(
+          NotExecuted(absl::StatusCode::kAborted, "the lease ended or the lock's key was deleted during the wait"),
+          v1::ErrorDetail::REASON_LOCK_LOST));
+    }
+    if (own == queue_->Holder() && !(is_cancelled() && is_creator_)) return End(own->create_revision());
+    if (is_cancelled() || request_.no_wait()) Withdraw();
+  }
+
+  void OnAbort(const Failure& failure) override {
+    failure_ = failure;
+    OnChange();
+  }
+
+  void Withdraw() {
+    is_waiting_ = false;
+    v1::TxnRequest txn;
+    v1::Compare& is_own = *txn.add_compares();
+    is_own.set_key(key_);
+    is_own.set_mod_revision(written_at_);
+    if (!is_creator_) {
+      // An earlier call may report success as soon as the key is first.
+      v1::Compare& is_behind = *txn.add_compares();
+      is_behind.set_key(queue_->Holder()->key());
+      is_behind.set_create_revision(queue_->Holder()->create_revision());
+    }
+    txn.add_then()->mutable_delete_()->set_key(key_);
+    SendWithdrawal(txn);
+  }
+
+  void SendWithdrawal(const v1::TxnRequest& txn) {
+    const auto on_response = [this](const v1::TxnResponse& response) {
+      if (response.succeeded() || is_creator_ || ++withdrawals_ >= kWithdrawalsMax) return End();
+      // The holder has changed, so decide again.
+      is_waiting_ = true;
+      OnChange();
+    };
+    const auto on_failure = [self = shared_from_this(), txn](const Failure& failure) {
+      ++self->withdrawals_ < kWithdrawalsMax ? self->SendWithdrawal(txn) : self->Fail(failure);
+    };
+    service_.kv_.Serve(MakeSubCall<v1::TxnResponse>(caller_, txn, on_response, on_failure));
+  }
+
+  void Fail(const Failure& failure) {
+    failure_ = failure;
+    End();
+  }
+
+  // `token` is 0 unless the lock was acquired.
+  void End(uint64_t token = 0) {
+    is_waiting_ = false;
+    --service_.waiters_;
+    service_.Leave(request_.name(), key_, *this);
+    if (is_cancelled()) return;
+    if (failure_.has_value()) return std::exchange(on_failure_, nullptr)(*failure_);
+    v1::AcquireResponse response;
+    service_.FillHeaderOf(*queue_, *response.mutable_header());
+    response.set_acquired(token != 0);
+    response.set_key(key_);
+    response.set_token(token);
+    std::exchange(on_acquired_, nullptr)(response);
+  }
+
+  LockService& service_;
+  const AnyCallPtr caller_;
+  v1::AcquireRequest request_;
+  const std::string key_;
+  OnAcquired on_acquired_;
+  OnFailure on_failure_;
+  std::shared_ptr<LockQueue> queue_;
+  std::optional<Failure> failure_;
+  uint64_t written_at_ = 0;
+  int withdrawals_ = 0;
+  bool is_creator_ = false;
+  bool is_waiting_ = false;  // The key is written, and no other write is in progress.
+};
+
+class LockService::Observer final : public LockQueue::Listener, public std::enable_shared_from_this<Observer> {
+ public:
+  Observer(LockService& service, std::string name, OnHolder on_holder, OnFailure on_failure)
+      : service_(service),
+        name_(std::move(name)),
+        on_holder_(std::move(on_holder)),
+        on_failure_(std::move(on_failure)) {}
+
+  // A queue that is already loaded may lag, and a client that changes nodes must not go back in time.
+  void Start(const AnyCallPtr& caller) {
+    v1::GetRequest barrier;
+    barrier.set_key(name_ + "/");
+    const auto on_current = [this, caller](const v1::GetResponse&) {
+      if (is_cancelled_) return;
+      service_.Join(caller, name_, "", shared_from_this(), queue_);
+      queue_->CatchUp();
+      is_current_ = true;
+      if (queue_->revision() != 0) OnChange();
+    };
+    service_.kv_.Serve(
+        MakeSubCall<v1::GetResponse>(caller, std::move(barrier), on_current,
+                                     [self = shared_from_this()](const Failure& failure) { self->OnAbort(failure); }));
+  }
+
+  void Cancel() {
+    is_cancelled_ = true;
+    service_.Leave(name_, "", *this);
+  }
+
+ private:
+  void OnChange() override {
+    if (is_cancelled_ || !is_current_) return;
+    v1::ObserveResponse response;
+    service_.FillHeaderOf(*queue_, *response.mutable_header());
+    if (const v1::KeyValue* const holder = queue_->Holder()) *response.mutable_holder() = *holder;
+    on_holder_(response);
+  }
+
+  void OnAbort(const Failure& failure) override {
+    if (is_cancelled_) return;
+    Cancel();
+    on_failure_(failure);
+  }
+
+  LockService& service_;
+  const std::string name_;
+  const OnHolder on_holder_;
+  const OnFailure on_failure_;
+  std::shared_ptr<LockQueue> queue_;
+  bool is_current_ = false;
+  bool is_cancelled_ = false;
+};
+
+LockService::~LockService() {
+  for (const auto& [name, queue] : queues_) queue->Close();
+}
+
+std::optional<Failure> LockService::FindObstacle(const std::string& name) const {
+  if (name.size() > kLockNameBytesMax)
+    return TooLarge(StrCat("the name has ", name.size(), " bytes; the limit is ", kLockNameBytesMax));
+  if (waiters_ >= kLockWaitersMax || queues_.size() >= kLockWaitersMax) {
+    return Overloaded(StrCat("this node is at its limit of ", kLockWaitersMax, " calls that wait for locks"));
+  }
+  return watches_.FindObstacle(/*needs_quorum=*/true);
+}
+
+LockService::Cancel LockService::Acquire(const AnyCallPtr& caller, v1::AcquireRequest request, OnAcquired on_acquired,
+                                         const OnFailure& on_failure) {
+  std::optional<Failure> obstacle = FindObstacle(request.name());
+  if (request.lease() == 0)
+    obstacle = NotExecuted(absl::StatusCode::kInvalidArgument, "a lock needs a lease; grant one first");
+  if (obstacle.has_value()) {
+    on_failure(*obstacle);
+    return [] {};
+  }
+  const auto waiter = std::make_shared<Waiter>(*this, caller, std::move(request), std::move(on_acquired), on_failure);
+  waiter->Start();
+  return CancellerOf(waiter);
+}
+
+LockService::Cancel LockService::Observe(const AnyCallPtr& caller, const std::string& name, OnHolder on_holder,
+                                         const OnFailure& on_failure) {
+  const auto observer = std::make_shared<Observer>(*this, name, std::move(on_holder), on_failure);
+  const std::optional<Failure> obstacle = FindObstacle(name);
+  obstacle.has_value() ? on_failure(*obstacle) : observer->Start(caller);
+  return CancellerOf(observer);
+}
+
+void LockService::Join(const AnyCallPtr& caller, const std::string& name, const std::string& key,
+                       LockQueue::ListenerPtr listener, std::shared_ptr<LockQueue>& queue) {
+  std::shared_ptr<LockQueue>& known = queues_[name];
+  const bool is_new = known == nullptr || known->is_closed();
+  if (is_new) known = std::make_shared<LockQueue>(name + "/", queue_bytes_);
+  queue = known;
+  queue->Subscribe(key, std::move(listener));
+  if (is_new) queue->Load(kv_, watches_, caller);
+  if (!sweep_timer_.is_set()) sweep_timer_.Set(loop_.Now() + kSweepLockQueuesEvery);
+}
+
+void LockService::Leave(const std::string& name, const std::string& key, const LockQueue::Listener& listener) {
+  const auto found = queues_.find(name);
+  if (found == queues_.end()) return;
+  LockQueue& queue = *found->second;
+  queue.Unsubscribe(key, listener);
+  if (queue.has_listeners() || queues_.size() <= kCachedLockQueuesMax) return;
+  queue.Close();
+  queues_.erase(found);
+}
+
+void LockService::FillHeaderOf(const LockQueue& queue, v1::ResponseHeader& header) const {
+  kv_.FillOwnHeader(header);
+  FillHeader(kv_.leadership().self(), {kv_.leadership().ClusterTag(), queue.revision()}, header.store_epoch(), header);
+}
+
+void LockService::Sweep() {
+  for (const auto& [name, queue] : queues_) {
+    if (!queue->has_listeners()) queue->Close();
+  }
+  std::erase_if(queues_, [](const auto& entry) { return entry.second->is_closed(); });
+  if (!queues_.empty()) sweep_timer_.Set(loop_.Now() + kSweepLockQueuesEvery);
+}
+
+}  // namespace decree::rpc

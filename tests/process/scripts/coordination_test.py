@@ -1,0 +1,104 @@
+#!/usr/bin/python3
+"""The commands watch, lease, lock and elect."""
+
+import json
+import signal
+import subprocess
+import unittest
+from pathlib import Path
+
+from local_cluster import BIN, ClusterTest, wait_for
+
+
+def is_running(pid):
+    try:
+        return ") Z " not in Path(f"/proc/{pid}/stat").read_text()
+    except OSError:
+        return False
+
+
+class OneNode(ClusterTest):
+    def setUp(self):
+        super().setUp()
+        self.start_cluster(count=1)
+        self.command = [BIN / "decree", f"--endpoints={self.client_address(1)}"]
+
+    def code(self, *words):
+        return subprocess.run([*self.command, *words], capture_output=True, timeout=60, check=False).returncode
+
+
+class Commands(OneNode):
+    def test_watch_reports_an_expiring_key(self):
+        self.decree("put", "a/1", "v", "--ttl=1s")
+        lines = self.decree("watch", "--prefix=a/", "--from=1", "--count=2").splitlines()
+        self.assertEqual([line.split("\t")[1:3] for line in lines], [["put", "a/1"], ["delete", "a/1"]])
+        self.assertIn("a/1", str(json.loads(self.decree("watch", "a/1", "--from=1", "--count=1", "--json"))))
+
+    def test_exec_treats_a_key_as_text(self):
+        self.decree("put", "$(false) 'k", "v")
+        output = self.decree("watch", "--prefix=$", "--from=1", "--count=1", '--exec=echo "<$DECREE_EVENT_KEY>"')
+        self.assertIn("<$(false) 'k>", output)
+
+    def test_a_lease_survives_a_crash_and_takes_its_keys_with_it(self):
+        lease = self.decree("lease", "grant", "1h").strip()
+        self.decree("put", "attached", "v", f"--lease={lease}")
+        self.stop(1, signal.SIGKILL)
+        self.start(1)
+        self.assertIn(lease, self.decree("lease", "list"))
+        self.assertIn("attached", self.decree("lease", "show", lease))
+        self.decree("lease", "revoke", lease)
+        self.assertEqual((self.code("get", "attached"), self.code("lease", "renew", lease)), (3, 3))
+
+
+class Locks(OneNode):
+    def hold(self, ttl):
+        """Returns the holder and the pid of its command, which ignores SIGTERM."""
+        script = "trap '' TERM; echo $$; exec sleep 120"
+        holder = self.spawn("holder", [*self.command, "lock", "l", f"--ttl={ttl}", "--", "sh", "-c", script])
+        return holder, int(wait_for((self.work / "holder.log").read_text))
+
+    def test_the_command_gets_its_words_and_a_rising_token(self):
+        words = ["[a,b]", "{}", "", "--json", "--", "%%", "++", "get"]
+        self.assertEqual(self.decree("lock", "l", "--", "printf", r"%s\n", *words).splitlines(), words)
+        first, second = (int(self.decree("lock", "l", "--", "printenv", "DECREE_TOKEN")) for _ in range(2))
+        self.assertLess(first, second)
+        self.assertEqual(self.code("lock", "l", "--", "sh", "-c", "exit 42"), 42)
+        self.assertEqual(self.code("lock", "l", "--", self.work / "missing"), 127)
+
+    def test_a_forgotten_argument_is_a_usage_error(self):
+        for line in ("lock -- true", "elect e -- echo hi", "lock l true", "lock l --"):
+            self.assertEqual(self.code(*line.split()), 2, line)
+
+    def test_the_command_reaches_the_same_cluster(self):
+        self.assertEqual(self.decree("lock", "l", "--", "printenv", "DECREE_ENDPOINTS").strip(), self.client_address(1))
+
+    def test_a_key_without_a_lease_is_named(self):
+        self.decree("put", "l/stray", "")
+        self.spawn("waiter", [*self.command, "lock", "l"])
+        wait_for(lambda: "l/stray has no lease" in (self.work / "waiter.log").read_text())
+
+    def test_the_command_dies_with_its_holder(self):
+        holder, pid = self.hold("1m")
+        self.assertEqual(self.code("lock", "l", "--wait=0s", "--", "true"), 4)
+        holder.kill()
+        wait_for(lambda: not is_running(pid))
+
+    def test_the_command_of_a_paused_holder_is_stopped(self):
+        holder, pid = self.hold("5s")
+        holder.send_signal(signal.SIGSTOP)
+        self.decree("lock", "l", "--", "true")
+        wait_for(lambda: not is_running(pid))
+        holder.send_signal(signal.SIGCONT)
+        self.assertEqual(holder.wait(60), 1)
+
+    def test_an_observer_sees_the_next_leader(self):
+        first = self.spawn("first", [*self.command, "elect", "e", "alpha"])
+        self.spawn("observer", [*self.command, "elect", "e", "--observe"])
+        wait_for(lambda: "alpha" in (self.work / "observer.log").read_text())
+        self.spawn("second", [*self.command, "elect", "e", "beta"])
+        first.terminate()
+        wait_for(lambda: "beta" in (self.work / "observer.log").read_text())
+
+
+if __name__ == "__main__":
+    unittest.main()
