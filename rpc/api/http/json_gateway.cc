@@ -7,6 +7,8 @@
 #include <utility>
 
 #include <google/protobuf/util/json_util.h>
+#include <grpcpp/channel.h>
+#include <grpcpp/impl/codegen/proto_utils.h>
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_replace.h"

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <condition_variable>
 #include <random>
+#include <tuple>
 #include <utility>
 
 #include <grpcpp/generic/generic_stub.h>
+#include <grpcpp/impl/codegen/proto_utils.h>
 
 #include "rpc/client/core/client_core.h"
 #include "rpc/client/errors.h"
@@ -94,7 +96,7 @@ ResumingStream::ResumingStream(Client& client, std::string path, std::function<s
 
 ResumingStream::~ResumingStream() {
   // The call belongs to the parent process.
-  if (core_.IsForked()) new std::unique_ptr(std::move(attempt_));
+  if (core_.IsForked()) std::ignore = attempt_.release();
 }
 
 Status ResumingStream::Read(google::protobuf::Message& response, SteadyTime until, const std::stop_token& stop) {
