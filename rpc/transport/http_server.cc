@@ -205,8 +205,8 @@ class HttpServer::Session : public std::enable_shared_from_this<Session> {
     }
     if (request.method() != http::verb::get && !is_head_) return Write({405, "only GET and HEAD are allowed\n"});
     server_.handler(path, [self = shared_from_this()](HttpResponse response) {
-      asio::post(self->server_.io, [self, response = std::move(response)]() mutable {
-        if (self->socket_.is_open()) self->Write(std::move(response));
+      asio::post(self->server_.io, [self, response = std::move(response)] {
+        if (self->socket_.is_open()) self->Write(response);
       });
     });
   }

@@ -9,6 +9,7 @@
 #include <functional>
 #include <optional>
 
+#include "tests/sim/sim_client.h"
 #include "tests/sim/sim_node.h"
 
 namespace decree::sim {

@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "tests/sim/sim_client.h"
 #include "tests/sim/sim_node.h"
 
 namespace decree::sim {
