@@ -41,12 +41,12 @@ TEST(CommandTest, WhatMakesNoSenseIsNamed) {
   const auto problem = [](const std::string& text) { return CheckCommand(FromText<v1::Command>(text)).ToString(); };
   EXPECT_THAT(problem("delete_range {}"), HasSubstr("no first, end or prefix"));
   EXPECT_THAT(problem("delete_range {prefix: 'a' keys_max: 10001}"), HasSubstr("keys_max is 10001"));
-  EXPECT_THAT(problem("delete_range {prefix: 'a' bytes_max: 1572865}"), HasSubstr("bytes_max is 1048577"));
+  EXPECT_THAT(problem("delete_range {prefix: 'a' bytes_max: 1048577}"), HasSubstr("bytes_max is 1048577"));
   EXPECT_THAT(problem("delete_range {end: '" + std::string(4097, 'k') + "'}"), HasSubstr("4097 bytes"));
   EXPECT_THAT(problem("compare_and_delete {key: 'k'}"), HasSubstr("names what it expects"));
   EXPECT_THAT(problem("counter {key: 'k' min: 1 max: 0}"), HasSubstr("above max"));
   EXPECT_THAT(problem("counter {add: 1}"), HasSubstr("the key is empty"));
-  EXPECT_THAT(problem("append {key: 'k' length_max: 1572865}"), HasSubstr("length_max is 1048577"));
+  EXPECT_THAT(problem("append {key: 'k' length_max: 1048577}"), HasSubstr("length_max is 1048577"));
   EXPECT_THAT(problem("guard {} put {key: 'k'}"), HasSubstr("guard: the key is empty"));
 }
 
