@@ -107,6 +107,10 @@ TEST_F(IdentityTest, OneDirectoryCopiedAndRunTwice) {
     const auto status = client->NodeStatus(0);
     return status.ok() && status->peers_connected() == 2;
   }));
+  // Being connected is not enough: the others must have heard from this process before its twin starts.
+  ASSERT_TRUE(WaitFor([&] { return client->Put("known", "v").ok(); }));
+  cluster_.AwaitLeaderOfAll();
+  ASSERT_TRUE(cluster_.AwaitAgreement());
   cluster_.Start(second, {"--listen-client", cluster_.Endpoint(second), "--listen-peer", cluster_.PeerAddress(second)});
   // It has started as often as the other, and is not the one that the others know.
   EXPECT_EQ(cluster_.Wait(second), kNoMember);
