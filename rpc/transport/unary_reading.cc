@@ -27,7 +27,8 @@ void UnaryReading::Begin(const Screen& screen) {
   const Budget::Size size = wire_->connection()->expected_size();
   if (requests.HasRoom(size)) return Read();
   RARE_CASE("a request waits to be read");
-  if (requests.waiting() >= kUnreadMax) return Refuse(TooManyUnread());
+  // Small requests are bounded by the connection's limit on calls, which is higher.
+  if (size == Budget::Size::kLarge && requests.waiting() >= kUnreadMax) return Refuse(TooManyUnread());
   requests.Await(size, wire_->Deadline(), [self = shared_from_this()](bool has_room) {
     if (self->wire_->is_ending()) return;
     has_room ? self->Read() : self->Refuse(NoRoomInTime());

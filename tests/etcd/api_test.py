@@ -260,7 +260,7 @@ class Cluster(ClusterTest):
 class Memory(OneNode):
     """Each load must stay within the default --memory, without the help of the memory guard."""
 
-    FLAGS = ("--compaction=off", "--queue-delay=1m")
+    FLAGS = ("--compaction=off",)
 
     def tearDown(self):
         with open(f"/proc/{self.nodes[1].pid}/status") as status:

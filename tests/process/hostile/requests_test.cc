@@ -87,7 +87,7 @@ TEST_F(HostileTest, APackedMessageIsNotUnpacked) {
 // A client that opens sessions and forgets them.
 TEST_F(HostileTest, SessionsThatAreLeft) {
   constexpr size_t kSessions = 110'000;
-  constexpr size_t kAtOnce = 250;
+  constexpr size_t kAtOnce = 500;
   const auto stub =
       v1::KV::NewStub(grpc::CreateChannel(cluster_.Endpoint(leader_), grpc::InsecureChannelCredentials()));
   std::atomic<size_t> begun{0};

@@ -136,9 +136,22 @@ TEST_F(UnaryReadingTest, AfterALargeOneAFewAreReadAtATime) {
   ExpectServed(1);
 }
 
+TEST_F(UnaryReadingTest, AllSmallRequestsOfAConnectionMayWait) {
+  Caller caller(loop_, address());
+  const std::vector<Caller::Call*> silent = BeginSilent(caller, 300);
+  caller.Send(kPut, RequestOf(10));
+  ExpectServed(0);
+  for (Caller::Call* const call : silent) call->context.TryCancel();
+  AwaitServed(1);
+}
+
 TEST_F(UnaryReadingTest, MoreThanMayWaitAreRefused) {
   Caller caller(loop_, address());
-  BeginSilent(caller, kUnknownAtATime + 256);
+  BeginSilent(caller, 1);
+  caller.Send(kPut, RequestOf(1024 * kKiB));
+  AwaitServed(1);
+  BeginSilent(caller, 256);
+  for (int i = 0; i < 50; ++i) caller.Begin(kPut);
   const grpc::Status status = caller.Status(caller.Begin(kPut));
   EXPECT_EQ(status.error_code(), grpc::StatusCode::RESOURCE_EXHAUSTED) << status.error_message();
 }
