@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(decree VERSION 0.10.0 LANGUAGES CXX DESCRIPTION "A Multi-Paxos replicated key-value store")
+project(decree VERSION 0.11.0 LANGUAGES CXX DESCRIPTION "A Multi-Paxos replicated key-value store")
 
 # A project that adds this one as a subdirectory gets the client library, and keeps its own settings.
 option(DECREE_PROGRAMS "Build the server and the other programs, not only the client library" ${PROJECT_IS_TOP_LEVEL})
@@ -108,6 +108,10 @@ find_library(PROMETHEUS_LIBRARY prometheus-cpp-core REQUIRED)
 find_path(XXHASH_INCLUDE_DIR xxhash.h REQUIRED)
 find_library(XXHASH_LIBRARY xxhash REQUIRED)
 find_library(TCMALLOC_LIBRARY tcmalloc_minimal REQUIRED)
+find_library(CRYPT_LIBRARY crypt REQUIRED)
+find_path(CSV_INCLUDE_DIR csv.h REQUIRED)
+find_library(CSV_LIBRARY csv REQUIRED)
+find_package(ZLIB REQUIRED)
 
 # What programs under load allocate with.
 add_library(decree_allocator INTERFACE)

@@ -9,6 +9,7 @@ libraries=(
   glog:glog/logging.h xxHash:xxhash.h CLI11:CLI/CLI.hpp nlohmann-json:nlohmann/json.hpp toml++:toml++/toml.h
   OpenSSL:openssl/ssl.h gperftools:gperftools/tcmalloc.h GoogleTest:gtest/gtest.h GoogleMock:gmock/gmock.h
   Boost:boost/beast/http.hpp prometheus-cpp:prometheus/text_serializer.h "Google Benchmark:benchmark/benchmark.h"
+  libxcrypt:crypt.h libcsv:csv.h zlib:zlib.h
 )
 case ${1:-} in
   --tests) commands+=(openssl pkg-config python3 clang-format groff xz curl) ;;

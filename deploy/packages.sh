@@ -14,7 +14,7 @@ packages=(
   libgrpc++-dev protobuf-compiler-grpc libprotobuf-dev protobuf-compiler libabsl-dev
   libleveldb-dev libsnappy-dev libgoogle-glog-dev libxxhash-dev libcli11-dev nlohmann-json3-dev
   libtomlplusplus-dev libssl-dev openssl libboost-dev prometheus-cpp-dev
-  libgoogle-perftools-dev
+  libgoogle-perftools-dev libcrypt-dev libcsv-dev zlib1g-dev
   libgtest-dev libgmock-dev libbenchmark-dev
 )
 for_tests=(systemd clang-format groff-base python3-grpcio python3-protobuf procps xz-utils curl)  # systemd for systemd-analyze

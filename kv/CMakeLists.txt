@@ -4,6 +4,9 @@ add_library(decree::kv_limits ALIAS decree_kv_limits)
 target_link_libraries(decree_kv_limits PUBLIC decree::paxos_base absl::cord)
 
 add_library(decree_kv STATIC
+  auth/auth_changes.cc
+  auth/auth_table.cc
+  auth/rights.cc
   backup/backup_reader.cc
   backup/restored_state.cc
   command.cc

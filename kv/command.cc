@@ -1,6 +1,8 @@
 #include "kv/command.h"
 
+#include "kv/auth/auth_changes.h"
 #include "kv/error_reason.h"
+#include "kv/history/revision_jumps.h"
 #include "kv/key_range.h"
 #include "kv/sessions/legacy_sessions.h"
 #include "kv/sessions/sessions.h"
@@ -139,12 +141,15 @@ Status CheckCommand(const v1::Command& command) {
       return CheckOperation(command.renew_leases());
     case v1::Command::kExpireLeases:
       return CheckOperation(command.expire_leases());
+    case v1::Command::kAuth:
+      return CheckAuthOperation(command.auth());
+    case v1::Command::kJump:
+      return CheckAtMost("revision_min", command.jump().revision_min(), RevisionJumps::kClockMaxUs);
     case v1::Command::kRevokeLease:
     case v1::Command::kOpenSession:
     case v1::Command::kCloseSession:
     case v1::Command::kSettle:
     case v1::Command::kCompact:
-    case v1::Command::kJump:
       return OkStatus();
     case v1::Command::kGet:
     case v1::Command::kRange:
@@ -167,6 +172,7 @@ bool IsWellFormed(const v1::Command& command) {
     case v1::Command::kJump:
     case v1::Command::kRenewLeases:
     case v1::Command::kExpireLeases:
+    case v1::Command::kAuth:
       return !in_session;
     case v1::Command::kCloseSession:
       return in_session;
@@ -194,6 +200,7 @@ bool DoesSomethingToKeys(const v1::Command& command) {
     case v1::Command::kRenewLeases:
     case v1::Command::kExpireLeases:
     case v1::Command::kJump:
+    case v1::Command::kAuth:
     case v1::Command::OPERATION_NOT_SET:
       return false;
     default:
@@ -213,7 +220,10 @@ uint64_t RequestHash(v1::Command& command) {
   command.clear_session();
   command.clear_number();
   command.clear_first_unanswered();
+  // A retry may come with a new token.
+  v1::Principal* const principal = command.release_principal();
   const uint64_t hash = Checksum(command.SerializeAsString(), kHashSeed);
+  command.set_allocated_principal(principal);
   command.set_session(session);
   command.set_number(number);
   command.set_first_unanswered(floor);

@@ -26,7 +26,7 @@ bool DoesSomethingToKeys(const v1::Command& command);
 bool IsLeaseCommand(const v1::Command& command);
 // Whether it may add to the keys and values that there are. The others give room back, or need next to none.
 bool MayAddToKeys(const v1::Command& command);
-// A hash of the operation without its session and number; never 0. Leaves the command unchanged.
+// A hash of the operation without its session, number and principal; never 0. Leaves the command unchanged.
 uint64_t RequestHash(v1::Command& command);
 // Checks keys, values and expectations. Errors are kInvalidArgument.
 Status CheckCommand(const v1::Command& command);

@@ -4,6 +4,7 @@
 
 #include <glog/logging.h>
 
+#include "kv/auth/auth_changes.h"
 #include "kv/operations/key_operations.h"
 #include "kv/operations/transaction.h"
 #include "kv/received_state.h"
@@ -11,6 +12,7 @@
 #include "kv/sessions/answer_block.h"
 #include "kv/sessions/legacy_sessions.h"
 #include "kv/snapshot/state_reader.h"
+#include "paxos/base/planted_bug.h"
 #include "paxos/base/rare_case.h"
 
 namespace decree::kv {
@@ -43,7 +45,14 @@ std::optional<std::string> StateMachine::AnswerTo(v1::Command& request) const {
   const uint64_t number = request.number();
   if (sessions_.FateOf(session, number, state_.log_time) != RequestFate::kEnded) return std::nullopt;
   if (sessions_.KeptOf(session, number).hash != RequestHash(request)) return std::nullopt;
+  const Rights rights(*auth_, request.principal());
+  if (rights.CheckCommand(request) != Denial::kNone || HidesSession(rights, session)) return std::nullopt;
   return StoredAnswer(session, number);
+}
+
+bool StateMachine::HidesSession(const Rights& rights, uint64_t session) const {
+  const std::string* const owner = sessions_.OwnerOf(session);
+  return owner != nullptr && !rights.MayUseSessionOf(*owner);
 }
 
 RequestFate StateMachine::FateOf(uint64_t session, uint64_t number, v1::CommandResult& result) const {
@@ -140,7 +149,7 @@ Status StateMachine::GiveUp(uint64_t bytes) {
 StateMachine::StateMachine(StoreHome& home, std::shared_ptr<Store> store, std::string owner,
                            const MemoryOptions& memory, const State& state, std::string configuration,
                            RevisionTimes times, RevisionJumps jumps, std::shared_ptr<Compaction> compaction,
-                           Sessions sessions, LeaseTable leases)
+                           Sessions sessions, LeaseTable leases, AuthTablePtr auth)
     : home_(&home),
       store_(std::move(store)),
       owner_(std::move(owner)),
@@ -153,6 +162,7 @@ StateMachine::StateMachine(StoreHome& home, std::shared_ptr<Store> store, std::s
       compaction_(std::move(compaction)),
       sessions_(std::move(sessions)),
       leases_(std::move(leases)),
+      auth_(std::move(auth)),
       writes_(std::make_unique<StagedWrites>(*store_)),
       newest_(std::make_unique<NewestRecords>(*writes_, memory)) {}
 
@@ -180,9 +190,11 @@ StatusOr<std::unique_ptr<StateMachine>> StateMachine::Open(StoreHome& home, std:
   ASSIGN_OR_RETURN(std::shared_ptr<Compaction> compaction, Compaction::Load(opened, state.oldest));
   ASSIGN_OR_RETURN(Sessions sessions, Sessions::Load(store));
   ASSIGN_OR_RETURN(LeaseTable leases, LeaseTable::Load(store));
+  ASSIGN_OR_RETURN(AuthTablePtr auth, AuthTable::Decode(store.Get(MetaKey(Meta::kAuth)).value_or(std::string())));
   return std::unique_ptr<StateMachine>(new StateMachine(
       home, std::move(opened), owner, memory, state, store.Get(MetaKey(Meta::kConfiguration)).value_or(std::string()),
-      std::move(times), std::move(jumps), std::move(compaction), std::move(sessions), std::move(leases)));
+      std::move(times), std::move(jumps), std::move(compaction), std::move(sessions), std::move(leases),
+      std::move(auth)));
 }
 
 // ---- Applying ----
@@ -314,6 +326,10 @@ v1::CommandResult StateMachine::Execute(std::string_view bytes, const Context& c
   if (!command.has_value() || !IsWellFormed(*command)) {
     RARE_CASE("a malformed command was applied");
     result.set_refusal(v1::CommandResult::REFUSAL_MALFORMED);
+  } else if (auth_->is_enabled() && !Authorize(*command, context, result)) {
+    RARE_CASE("a command was denied when it was applied");
+  } else if (command->has_auth()) {
+    ChangeUsers(command->auth(), overlay, result);
   } else if (command->has_open_session()) {
     OpenSession(*command, context.position, overlay, result);
   } else if (command->has_close_session()) {
@@ -330,6 +346,32 @@ v1::CommandResult StateMachine::Execute(std::string_view bytes, const Context& c
   // A repeated answer keeps the epoch and revision that it had the first time.
   if (result.store_epoch() == 0) Stamp(result);
   return result;
+}
+
+bool StateMachine::Authorize(v1::Command& command, const Context& context, v1::CommandResult& result) {
+  if (IsPlanted(PlantedBug::kRightsTrustedOnApply)) return true;
+  const Rights rights(*auth_, command.principal());
+  Denial denial = rights.CheckCommand(command);
+  if (denial == Denial::kNone && command.has_revoke_lease() && !rights.is_unlimited()) {
+    for (const std::string& key : context.leases.KeysOf(command.revoke_lease().lease())) {
+      if (denial == Denial::kNone) denial = rights.CheckKey(Right::kWrite, key);
+    }
+  }
+  result.set_refusal(RefusalFor(denial));
+  if (denial == Denial::kNone && HidesSession(rights, command.session()))
+    result.set_refusal(v1::CommandResult::REFUSAL_SESSION_UNKNOWN);
+  if (command.has_open_session() && rights.user() != nullptr)
+    command.mutable_open_session()->set_owner(rights.SessionOwner());
+  return result.refusal() == v1::CommandResult::REFUSAL_NONE;
+}
+
+void StateMachine::ChangeUsers(const v1::AuthOperation& operation, Overlay& overlay, v1::CommandResult& result) {
+  if (!CheckAuthOperation(operation).ok()) return result.set_refusal(v1::CommandResult::REFUSAL_LIMIT);
+  v1::AuthState changed = auth_->state();
+  result.set_refusal(ChangeAuth(operation, changed));
+  if (result.refusal() != v1::CommandResult::REFUSAL_NONE) return;
+  overlay.Put(MetaKey(Meta::kAuth), changed.SerializeAsString());
+  auth_ = std::make_shared<const AuthTable>(std::move(changed));
 }
 
 void StateMachine::Stamp(v1::CommandResult& result) const {
@@ -366,8 +408,9 @@ void StateMachine::Compact(const v1::CompactOperation& compact, v1::CommandResul
 }
 
 void StateMachine::Jump(const v1::JumpOperation& jump, Overlay& overlay, v1::CommandResult& result) {
-  if (jumps_.HasJumpedIn(state_.epoch)) return;
-  state_.revision = jumps_.Jump(state_.epoch, state_.revision, jump.clock_us());
+  if (jump.revision_min() > RevisionJumps::kClockMaxUs) return result.set_refusal(v1::CommandResult::REFUSAL_LIMIT);
+  if (jump.revision_min() == 0 ? jumps_.HasJumpedIn(state_.epoch) : state_.revision >= jump.revision_min()) return;
+  state_.revision = jumps_.Jump(state_.epoch, state_.revision, jump.clock_us(), jump.revision_min());
   overlay.PutMeta(Meta::kRevisionJumps, jumps_.Encode());
   result.set_changed(true);
 }

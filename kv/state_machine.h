@@ -21,6 +21,7 @@
 
 #include "decree/v1/kv.pb.h"
 #include "decree/v1/log.pb.h"
+#include "kv/auth/rights.h"
 #include "kv/command.h"
 #include "kv/history/compaction.h"
 #include "kv/history/revision_jumps.h"
@@ -95,6 +96,10 @@ class StateMachine final : public paxos::StateMachine {
   uint64_t RevisionAt(paxos::LogTime time) const;
   const RevisionJumps& jumps() const { return jumps_; }
   const LeaseTable& leases() const { return leases_; }
+  // Never null. Each change replaces the table.
+  const AuthTablePtr& auth() const { return auth_; }
+  // Another user's session looks like an unknown one.
+  bool HidesSession(const Rights& rights, uint64_t session) const;
   // Like `kv::WorkOf`, and for a revocation the work of deleting the keys that the lease has now.
   size_t WorkOf(const v1::Command& command) const;
 
@@ -135,7 +140,7 @@ class StateMachine final : public paxos::StateMachine {
                                                       const std::string& owner, const MemoryOptions& memory);
   StateMachine(StoreHome& home, std::shared_ptr<Store> store, std::string owner, const MemoryOptions& memory,
                const State& state, std::string configuration, RevisionTimes times, RevisionJumps jumps,
-               std::shared_ptr<Compaction> compaction, Sessions sessions, LeaseTable leases);
+               std::shared_ptr<Compaction> compaction, Sessions sessions, LeaseTable leases, AuthTablePtr auth);
   // With all that it has.
   StateMachine(StateMachine&&) = default;
   StateMachine& operator=(StateMachine&&) = default;
@@ -147,6 +152,9 @@ class StateMachine final : public paxos::StateMachine {
   size_t RevocationWorkOf(uint64_t lease) const;
   bool IsInMemory(const Lookup& lookup);
   v1::CommandResult Execute(std::string_view bytes, const Context& context);
+  // False if the command's principal may not execute it; `result` is then the refusal, which no session keeps.
+  bool Authorize(v1::Command& command, const Context& context, v1::CommandResult& result);
+  void ChangeUsers(const v1::AuthOperation& operation, Overlay& overlay, v1::CommandResult& result);
   void ExecuteInSession(v1::Command& command, const Context& context, v1::CommandResult& result);
   // Executes a request that is new in its session, and keeps its result.
   void ExecuteAndKeep(const SessionRequest& request, v1::Command& command, const Context& context,
@@ -177,6 +185,7 @@ class StateMachine final : public paxos::StateMachine {
   std::shared_ptr<Compaction> compaction_;
   Sessions sessions_;
   LeaseTable leases_;
+  AuthTablePtr auth_;
   std::optional<ChangeRing> recent_;
   std::unique_ptr<StagedWrites> writes_;
   std::unique_ptr<NewestRecords> newest_;

@@ -41,7 +41,8 @@ Status CheckComparison(const v1::Comparison& comparison) {
         StrCat("relation ", static_cast<int>(comparison.relation()), " is not known to this version"));
   }
   if (comparison.operand_case() == v1::Comparison::OPERAND_NOT_SET) {
-    return InvalidArgumentError("give what is compared: a value, a version, a revision, a lease, or existence");
+    return InvalidArgumentError(
+        "give what is compared: a value, a number, a version, a revision, a lease, or existence");
   }
   if (comparison.has_exists() && IsByOrder(comparison)) return InvalidArgumentError("existence has no order");
   return CheckValue(comparison.value());

@@ -27,12 +27,12 @@ endif()
 set_source_files_properties(
   ${proto_out}/decree/v1/admin.pb.cc ${proto_out}/decree/v1/backup.pb.cc ${proto_out}/grpc/health/v1/health.pb.cc
   ${proto_out}/grpc/reflection/v1alpha/reflection.pb.cc ${proto_out}/etcd/admin.pb.cc ${proto_out}/etcd/election.pb.cc
-  ${proto_out}/etcd/lock.pb.cc
+  ${proto_out}/etcd/lock.pb.cc ${proto_out}/etcd/auth.pb.cc ${proto_out}/decree/v1/auth.pb.cc
   PROPERTIES COMPILE_OPTIONS "${decree_cold_code}")
 
 # ---- What clients need: objects, which go into the client library as well as into the two libraries below ----
 
-generate(decree/v1/admin decree/v1/coordination decree/v1/kv)
+generate(decree/v1/admin decree/v1/auth decree/v1/coordination decree/v1/kv)
 add_library(decree_api OBJECT ${messages})
 target_include_directories(decree_api SYSTEM PUBLIC ${proto_out})
 set_target_properties(decree_api PROPERTIES UNITY_BUILD OFF)  # each file names its tables alike
@@ -45,7 +45,8 @@ target_compile_options(decree_api_services PRIVATE ${decree_relocatable} ${decre
 target_link_libraries(decree_api_services PUBLIC decree_api gRPC::grpc++)
 add_dependencies(decree_api_services decree_api)
 
-install(FILES ${proto_out}/decree/v1/admin.pb.h ${proto_out}/decree/v1/coordination.pb.h ${proto_out}/decree/v1/kv.pb.h
+install(FILES ${proto_out}/decree/v1/admin.pb.h ${proto_out}/decree/v1/auth.pb.h ${proto_out}/decree/v1/coordination.pb.h
+              ${proto_out}/decree/v1/kv.pb.h
         DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/decree/v1 COMPONENT client)
 install(DIRECTORY decree DESTINATION ${CMAKE_INSTALL_DATADIR}/decree/proto COMPONENT client
         FILES_MATCHING PATTERN "*.proto")
@@ -68,7 +69,7 @@ add_library(decree::proto_services ALIAS decree_proto_services)
 target_compile_options(decree_proto_services PRIVATE ${decree_cold_code})
 target_link_libraries(decree_proto_services PUBLIC decree_proto decree_api_services)
 
-generate(etcd/admin etcd/election etcd/lock etcd/rpc)
+generate(etcd/admin etcd/auth etcd/election etcd/lock etcd/rpc)
 add_library(decree_proto_etcd STATIC ${messages})
 set_target_properties(decree_proto_etcd PROPERTIES UNITY_BUILD OFF)
 target_link_libraries(decree_proto_etcd PUBLIC decree_api)

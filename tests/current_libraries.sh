@@ -9,12 +9,16 @@ prefix=$build/conda
 
 skip() { echo "current_libraries.sh: $*" >&2; exit 77; }
 
-if [ ! -x "$prefix/bin/grpc_cpp_plugin" ] || [ ! -d "$prefix/include/prometheus" ]; then
+if [ ! -x "$prefix/bin/grpc_cpp_plugin" ] || [ ! -e "$prefix/include/crypt.h" ]; then
   command -v micromamba >/dev/null || skip "micromamba is missing; see https://mamba.readthedocs.io"
   micromamba create --yes --quiet --prefix "$prefix" --override-channels --channel conda-forge \
     cxx-compiler pkg-config libgrpc libprotobuf glog leveldb snappy zlib openssl xxhash gperftools cli11 nlohmann_json \
-    tomlplusplus gtest gmock benchmark libboost-headers prometheus-cpp || skip "cannot install the libraries from conda-forge"
+    tomlplusplus gtest gmock benchmark libboost-headers prometheus-cpp libxcrypt || skip "cannot install the libraries from conda-forge"
 fi
+# conda-forge has no libcsv, and its compiler does not search the system's directories.
+"$top/deploy/packages.sh" --tests || skip "cannot install the packages"
+ln -sf /usr/include/csv.h "$prefix/include/"
+ln -sf "/usr/lib/$(gcc -print-multiarch)"/libcsv.so* "$prefix/lib/"
 echo "Testing with $("$prefix/bin/c++" --version | head -n 1) and:"
 basename -s .json "$prefix"/conda-meta/{libgrpc,libprotobuf,glog}-[0-9]*.json
 

@@ -57,6 +57,11 @@ v1::BackupHead BackupReader::Head() const {
     wire.set_deadline(record.deadline.value());
   });
   CHECK(leases.ok()) << leases;
+  v1::AuthState auth;
+  CHECK(auth.ParseFromString(view_->snapshot()->Get(MetaKey(Meta::kAuth)).value_or(std::string())));
+  // With the key, a reader of the backup could forge tokens. Without it, no token survives a restore.
+  auth.clear_token_key();
+  head.set_auth(auth.SerializeAsString());
   return head;
 }
 

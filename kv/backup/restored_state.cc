@@ -45,7 +45,10 @@ KeyRecord RecordOf(const v1::BackupChange& change) {
 }  // namespace
 
 RestoredState::RestoredState(StoreHome& home, StateMachine& machine, const v1::BackupHead& head)
-    : state_(StateOf(head)), jumps_(JumpsOf(head)), received_(home, machine, state_.applied, head.bytes()) {
+    : state_(StateOf(head)),
+      jumps_(JumpsOf(head)),
+      auth_(head.auth()),
+      received_(home, machine, state_.applied, head.bytes()) {
   for (const v1::BackupLease& lease : head.leases()) {
     leases_[lease.id()] = {.ttl_ms = lease.ttl_ms(), .deadline = paxos::LogTime(lease.deadline())};
   }
@@ -87,6 +90,7 @@ Status RestoredState::Install() {
   leveldb::WriteBatch batch;
   RETURN_IF_ERROR(WriteLeases(batch));
   batch.Put(MetaKey(Meta::kState), EncodeState(state_));
+  if (!auth_.empty()) batch.Put(MetaKey(Meta::kAuth), auth_);
   if (!jumps_.all().empty()) batch.Put(MetaKey(Meta::kRevisionJumps), jumps_.Encode());
   RETURN_IF_ERROR(received_.Write(batch));
   RETURN_IF_ERROR(received_.Finish());

@@ -33,6 +33,7 @@ class RestoredState {
 
   State state_;
   RevisionJumps jumps_;
+  std::string auth_;
   ReceivedState received_;
   Revision last_;
   std::map<uint64_t, LeaseRecord> leases_;

@@ -6,7 +6,7 @@
 
 namespace decree::kv {
 
-uint64_t RevisionJumps::Jump(uint64_t epoch, uint64_t revision, uint64_t clock_us) {
+uint64_t RevisionJumps::Jump(uint64_t epoch, uint64_t revision, uint64_t clock_us, uint64_t revision_min) {
   clock_us = std::min(clock_us, kClockMaxUs);
   // After an earlier jump the revision can be ahead of the clock. The time since then makes two restores of such a
   // backup differ.
@@ -15,7 +15,7 @@ uint64_t RevisionJumps::Jump(uint64_t epoch, uint64_t revision, uint64_t clock_u
     clock_us = std::max(clock_us, jumps_.back().clock_us);
     elapsed_us = clock_us - jumps_.back().clock_us;
   }
-  const uint64_t target = std::max(clock_us, revision + kDistanceMin + elapsed_us);
+  const uint64_t target = std::max({clock_us, revision + kDistanceMin + elapsed_us, revision_min});
   jumps_.push_back({.epoch = epoch, .from = revision, .to = target, .clock_us = clock_us});
   return target;
 }

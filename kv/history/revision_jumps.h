@@ -1,5 +1,5 @@
 #pragma once
-// The jumps that the revision has made, one after each restore from a backup.
+// The jumps that the revision has made, one after each restore from a backup, and one before a migration.
 //
 // The cluster that a backup came from has usually continued past the backup's revision. Its revisions serve as fencing
 // tokens, so a restored cluster must not use them again. Neither may two clusters that are restored from one file.
@@ -36,7 +36,7 @@ class RevisionJumps {
 
   bool HasJumpedIn(uint64_t epoch) const { return !jumps_.empty() && jumps_.back().epoch == epoch; }
   // Records a jump from `revision`, and returns the new revision.
-  uint64_t Jump(uint64_t epoch, uint64_t revision, uint64_t clock_us);
+  uint64_t Jump(uint64_t epoch, uint64_t revision, uint64_t clock_us, uint64_t revision_min = 0);
   // The revision that lies `count` writes before `newest`, skipping the gaps; 0 if there are not that many.
   uint64_t CountBack(uint64_t newest, uint64_t count) const;
   // The oldest first.

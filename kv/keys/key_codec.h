@@ -84,6 +84,7 @@ std::string LeasedKeysEnd();
 
 // Records that exist only once.
 enum class Meta : char {
+  kAuth = 'a',
   kCompaction = 'd',
   kConfiguration = 'c',
   kOwner = 'o',

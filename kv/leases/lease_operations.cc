@@ -76,7 +76,7 @@ void LeaseOperations::SetAttached(uint64_t lease, const std::string& key, bool i
 
 std::set<std::string> LeaseOperations::KeysOf(uint64_t lease) {
   std::set<std::string> keys;
-  if (table_.Find(lease)->keys == 0) return keys;
+  if (const LeaseRecord* const record = table_.Find(lease); record == nullptr || record->keys == 0) return keys;
   if (!staged_.has_value()) {
     staged_.emplace();
     writes_.Visit(LeasedKey(0, ""), LeasedKeysEnd(), [this](std::string_view key, StagedWrites::Value value) {

@@ -26,13 +26,14 @@ class LeaseOperations {
   void Execute(const v1::Command& command, uint64_t position, v1::CommandResult& result);
   // Call it for each change of a key. 0 stands for no lease.
   void MoveKey(const std::string& key, uint64_t from, uint64_t to);
+  // None if there is no such lease.
+  std::set<std::string> KeysOf(uint64_t lease);
 
  private:
   void Grant(const v1::GrantLeaseOperation& grant, uint64_t position, v1::CommandResult& result);
   uint64_t Renew(uint64_t lease);
   void Revoke(uint64_t lease, v1::CommandResult& result);
   void SetAttached(uint64_t lease, const std::string& key, bool is_attached);
-  std::set<std::string> KeysOf(uint64_t lease);
   void Write(uint64_t lease, const LeaseRecord& record);
 
   LeaseTable& table_;

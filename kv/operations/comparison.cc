@@ -6,6 +6,8 @@
 
 #include <glog/logging.h>
 
+#include "kv/operations/key_operations.h"
+
 namespace decree::kv {
 namespace {
 
@@ -43,6 +45,11 @@ std::strong_ordering OrderOfCounters(const Comparison& comparison, const KeyCoun
 
 bool HoldsFor(const Comparison& comparison, const std::string& key, const KeyCounters& counters, Keys& keys,
               Budget& budget) {
+  if (comparison.has_number()) {
+    if (counters.value_bytes > kNumberBytesMax) return false;
+    const std::optional<int64_t> number = counters.version == 0 ? 0 : ParseNumber(keys.ValueOf(key));
+    return number.has_value() && Satisfies(comparison.relation(), *number <=> comparison.number());
+  }
   if (!comparison.has_value()) return Satisfies(comparison.relation(), OrderOfCounters(comparison, counters));
   if (counters.version == 0) return false;
   // One value that is as long as the operand is paid for by the command's own bytes, and any other need not be read.

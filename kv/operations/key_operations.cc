@@ -32,14 +32,6 @@ bool IsAsExpected(const Operation& operation, const KeyCounters& head, Keys& key
   }
 }
 
-std::optional<int64_t> ParseNumber(const std::string& value) {
-  int64_t number = 0;
-  const char* const end = value.data() + value.size();
-  const std::from_chars_result parsed = std::from_chars(value.data(), end, number);
-  if (parsed.ec != std::errc() || parsed.ptr != end) return std::nullopt;
-  return number;
-}
-
 // Nothing if it is out of bounds.
 std::optional<int64_t> NumberAfter(const v1::CounterOperation& counter, std::optional<int64_t> before) {
   int64_t after = 0;
@@ -56,6 +48,14 @@ std::optional<int64_t> NumberAfter(const v1::CounterOperation& counter, std::opt
 }
 
 }  // namespace
+
+std::optional<int64_t> ParseNumber(const std::string& value) {
+  int64_t number = 0;
+  const char* const end = value.data() + value.size();
+  const std::from_chars_result parsed = std::from_chars(value.data(), end, number);
+  if (parsed.ec != std::errc() || parsed.ptr != end) return std::nullopt;
+  return number;
+}
 
 bool PassesGuard(const v1::Command& command, Keys& keys, CommandResult& result) {
   if (!command.has_guard()) return true;

@@ -14,6 +14,8 @@ namespace decree::kv {
 
 // No counter's value is longer: a sign and 19 digits.
 inline constexpr size_t kNumberBytesMax = 20;
+// Nothing unless the value is a decimal number of 64 bits.
+std::optional<int64_t> ParseNumber(const std::string& value);
 
 // Whether the command has no guard, or one that holds. Otherwise `result` becomes the refusal.
 bool PassesGuard(const v1::Command& command, Keys& keys, v1::CommandResult& result);

@@ -101,7 +101,9 @@ void AddComparison(const v1::Comparison& comparison, Needs& needs) {
   if (IsOfRange(comparison)) {
     needs.ranges.push_back({.range = RangeOf(comparison),
                             .keys_max = comparison.has_exists() ? 0 : kBudgetKeys,
-                            .reads_values = comparison.has_value()});
+                            .reads_values = comparison.has_value() || comparison.has_number()});
+  } else if (comparison.has_number()) {
+    needs.keys.push_back({.key = comparison.key(), .value_bytes_end = kNumberBytesMax + 1});
   } else if (!comparison.has_value()) {
     needs.keys.push_back({.key = comparison.key()});
   } else if (IsByOrder(comparison)) {

@@ -97,6 +97,11 @@ class Sessions {
   std::optional<std::string> Find(uint64_t session, uint64_t number, Overlay& overlay) const;
   // Whether version 0.1.0 opened the session (legacy_sessions.h). The session must exist.
   bool IsLegacy(uint64_t session) const { return sessions_.at(session).is_legacy(); }
+  // Null if there is no such session.
+  const std::string* OwnerOf(uint64_t session) const {
+    const auto found = sessions_.find(session);
+    return found == sessions_.end() ? nullptr : &found->second.owner;
+  }
   // What is known of a request. Call it between slots.
   RequestFate FateOf(uint64_t session, uint64_t number, paxos::LogTime now) const;
   // Where a finished request's answer is, and the hash of the request.

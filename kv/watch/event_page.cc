@@ -15,8 +15,8 @@ constexpr size_t kExaminedBytesMax = 2 << 20;
 
 class EventPageBuilder {
  public:
-  EventPageBuilder(const WatchFilter& filter, Revision from, uint64_t last, const FindChange& find)
-      : filter_(filter), find_(find), page_{.next = std::max(from, Revision{.main = last + 1})} {}
+  EventPageBuilder(const WatchFilter& filter, Revision from, uint64_t last, const FindChange& find, uint64_t oldest = 0)
+      : filter_(filter), find_(find), oldest_(oldest), page_{.next = std::max(from, Revision{.main = last + 1})} {}
 
   // Examines the next change. `load` returns it with its value. False if the page is complete or has failed.
   template <typename Load>
@@ -35,7 +35,8 @@ class EventPageBuilder {
     WatchedEvent& event = page_.events.emplace_back(WatchedEvent{.change = load()});
     bytes_ += event.change->bytes();
     if (!filter_.with_previous || record.previous.main == 0) return true;
-    event.previous = find_(record.previous);
+    // The result must not depend on how far compaction has come.
+    if (revision.main > oldest_) event.previous = find_(record.previous);
     lacks_previous_ = event.previous == nullptr;
     if (!lacks_previous_) bytes_ += event.previous->bytes();
     return !lacks_previous_;
@@ -46,6 +47,7 @@ class EventPageBuilder {
  private:
   const WatchFilter& filter_;
   const FindChange& find_;
+  const uint64_t oldest_;
   EventPage page_;
   size_t bytes_ = 0;
   size_t examined_bytes_ = 0;
@@ -75,7 +77,7 @@ EventPage ReadStoredEvents(const View& view, const WatchFilter& filter, Revision
     const std::optional<std::string> bytes = snapshot.Get(ChangeKey(revision));
     return bytes.has_value() ? DecodeRecordedChange(*bytes) : nullptr;
   };
-  EventPageBuilder builder(filter, from, state.revision, find);
+  EventPageBuilder builder(filter, from, state.revision, find, state.oldest);
   snapshot.Scan(ChangeKey(from), ChangeKey({.main = state.revision + 1}),
                 [&](std::string_view, std::string_view bytes) {
                   const KeyChange change = RequireAllButValue(bytes);

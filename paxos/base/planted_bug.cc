@@ -51,6 +51,9 @@ constexpr std::array kNames = {
     std::pair{PlantedBug::kExpiryIgnoresRenewal, "expiry-ignores-renewal"},
     std::pair{PlantedBug::kWatchSkipsGap, "watch-skips-gap"},
     std::pair{PlantedBug::kGuardAcceptsMissingKey, "guard-accepts-missing-key"},
+    std::pair{PlantedBug::kRightsTrustedOnApply, "rights-trusted-on-apply"},
+    std::pair{PlantedBug::kReadRightsCheckedEarly, "read-rights-checked-early"},
+    std::pair{PlantedBug::kWatchKeepsRights, "watch-keeps-rights"},
 };
 
 }  // namespace

@@ -52,6 +52,9 @@ enum class PlantedBug {
   kExpiryIgnoresRenewal,      // A renewal is acknowledged, but does not move the lease's deadline.
   kWatchSkipsGap,             // A watcher misses the changes that a snapshot has replaced.
   kGuardAcceptsMissingKey,    // The guard of a lock holds after the lock's key has expired.
+  kRightsTrustedOnApply,      // A write is applied although its user lost the permission while it was in flight.
+  kReadRightsCheckedEarly,    // A get relies on the permissions from before it waited for freshness.
+  kWatchKeepsRights,          // A watch continues after its user has lost the permission.
 };
 
 #ifdef DECREE_PLANTED_BUGS

@@ -14,6 +14,7 @@ target_link_libraries(decree_rpc_api PUBLIC decree::rpc_admin decree::rpc_coordi
 
 add_library(decree_rpc_etcd STATIC
   etcd/admin_methods.cc
+  etcd/auth_methods.cc
   etcd/conversions.cc
   etcd/errors.cc
   etcd/kv_methods.cc
@@ -23,10 +24,11 @@ add_library(decree_rpc_etcd STATIC
   etcd/range_query.cc
   etcd/txn_query.cc
   etcd/watch_methods.cc
+  http/json_body.cc
   http/json_gateway.cc
 )
 add_library(decree::rpc_etcd ALIAS decree_rpc_etcd)
-set_source_files_properties(etcd/admin_methods.cc PROPERTIES COMPILE_OPTIONS "${decree_cold_code}")
+set_source_files_properties(etcd/admin_methods.cc etcd/auth_methods.cc PROPERTIES COMPILE_OPTIONS "${decree_cold_code}")
 target_link_libraries(decree_rpc_etcd
   PUBLIC decree::rpc_api decree_proto_etcd
   PRIVATE decree::backup_files nlohmann_json::nlohmann_json OpenSSL::Crypto)

@@ -7,7 +7,7 @@
 #include <optional>
 #include <utility>
 
-#include "rpc/service/watch/watch_service.h"
+#include "rpc/api/api_parts.h"
 #include "rpc/transport/stream.h"
 
 namespace decree::rpc {
@@ -30,10 +30,14 @@ void FillFromChange(const kv::RecordedChange& change, KeyValue& kv) {
 template <typename In, typename Out>
 class WatchStream : public Stream<In, Out>, private WatchSink {
  protected:
-  WatchStream(StreamGroup& group, std::unique_ptr<ServerCall> wire, WatchService& watches)
-      : Stream<In, Out>(group, std::move(wire)), watches_(watches) {}
+  WatchStream(const ApiParts& parts, std::unique_ptr<ServerCall> wire)
+      : Stream<In, Out>(parts.event_streams, std::move(wire)),
+        watches_(parts.coordination.watches),
+        access_(parts.kv.access()) {}
 
   virtual bool NeedsQuorum() const = 0;
+  // Nothing unless the request creates a watch.
+  virtual std::optional<kv::KeyRange> RangeToWatch(const In& request) const = 0;
   virtual void OnRequest(const In& request) = 0;
   // Returns false if it has removed the watch, so that no further fragment follows.
   virtual bool OnUpdate(const WatchUpdate& update) = 0;
@@ -58,12 +62,21 @@ class WatchStream : public Stream<In, Out>, private WatchSink {
 
  private:
   void OnMessage() final {
-    if (!this->Take(request_.emplace())) return;
+    In request;
+    if (!this->Take(request)) return;
     if (session_ == nullptr) {
       if (const std::optional<Failure> obstacle = watches_.FindObstacle(NeedsQuorum())) return this->Fail(*obstacle);
-      session_ = watches_.Open(this->wire().connection()->client(), NeedsQuorum(), *this);
+      session_ = watches_.Open(this->wire().connection()->client(), this->wire().Identity(), NeedsQuorum(), *this);
     }
-    Resume();
+    const std::optional<kv::KeyRange> range = access_.is_enabled() ? RangeToWatch(request) : std::nullopt;
+    const auto serve = [this, self = this->shared_from_this(), request](const std::optional<Failure>& failure) {
+      if (failure.has_value()) return this->Fail(*failure);
+      request_ = request;
+      Resume();
+    };
+    // This node may not have applied the grant yet.
+    const bool is_denied = range.has_value() && access_.FindDenial(this->wire().Identity(), NeedsRead(*range));
+    is_denied ? access_.Refresh(Seconds(5), serve) : serve(std::nullopt);
   }
 
   void OnHalfClosed() final {
@@ -84,6 +97,7 @@ class WatchStream : public Stream<In, Out>, private WatchSink {
   }
 
   WatchService& watches_;
+  AccessControl& access_;
   std::shared_ptr<WatchSession> session_;
   std::optional<In> request_;
   bool is_in_revision_ = false;

@@ -28,6 +28,7 @@ add_library(decree_client STATIC
   core/client_core.cc
   core/client_core_hedges.cc
   core/client_core_life.cc
+  core/client_core_login.cc
   core/client_core_reads.cc
   core/client_core_sessions.cc
   core/client_loop.cc
@@ -39,13 +40,21 @@ add_library(decree_client STATIC
   policy/endpoints.cc
   policy/retry_budget.cc
 
+  recipes/barrier.cc
+  recipes/group.cc
+  recipes/leased_wait.cc
+  recipes/prefix_follower.cc
+  recipes/queue.cc
+  recipes/sequence.cc
+  recipes/shared_locks.cc
+
   ../client.cc
   ${objects}
 )
 # The deprecated API declares names in decree::rpc that would hide those of the current one.
 set_source_files_properties(../client.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 add_library(decree::client ALIAS decree_client)
-set_target_properties(decree_client PROPERTIES EXPORT_NAME client UNITY_BUILD_BATCH_SIZE 30)
+set_target_properties(decree_client PROPERTIES EXPORT_NAME client UNITY_BUILD_BATCH_SIZE 40)
 foreach(target decree_client decree_rpc_shared decree_host_port_object)
   target_compile_options(${target} PRIVATE ${decree_relocatable})
 endforeach()

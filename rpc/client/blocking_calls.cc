@@ -257,6 +257,12 @@ Result<v1::ChangeMembersResponse> Client::ChangeMembers(v1::ChangeMembersRequest
   return Await(std::move(request), options);
 }
 
+Result<v1::GetAuthResponse> Client::GetAuth(const CallOptions& options) { return Await(v1::GetAuthRequest(), options); }
+
+Result<v1::ChangeAuthResponse> Client::ChangeAuth(v1::ChangeAuthRequest request, const CallOptions& options) {
+  return Await(std::move(request), options);
+}
+
 Result<v1::ClearAlarmsResponse> Client::ClearAlarms(const CallOptions& options) {
   return Await(v1::ClearAlarmsRequest(), options);
 }

@@ -166,5 +166,8 @@ template CallHandle Client::Start(v1::TransferLeadershipRequest, Callback<v1::Tr
                                   const CallOptions&);
 template CallHandle Client::Start(v1::ChangeMembersRequest, Callback<v1::ChangeMembersResponse>, const CallOptions&);
 template CallHandle Client::Start(v1::ClearAlarmsRequest, Callback<v1::ClearAlarmsResponse>, const CallOptions&);
+template CallHandle Client::Start(v1::JumpRevisionRequest, Callback<v1::JumpRevisionResponse>, const CallOptions&);
+template CallHandle Client::Start(v1::GetAuthRequest, Callback<v1::GetAuthResponse>, const CallOptions&);
+template CallHandle Client::Start(v1::ChangeAuthRequest, Callback<v1::ChangeAuthResponse>, const CallOptions&);
 
 }  // namespace decree

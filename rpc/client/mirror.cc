@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "rpc/client/core/resuming_stream.h"
+#include "rpc/client/recipes/prefix_follower.h"
 
 namespace decree {
 
@@ -14,23 +14,11 @@ Result<std::unique_ptr<Mirror>> Mirror::Create(Client& client, std::string prefi
 }
 
 Status Mirror::Load(CallOptions options) {
-  options.read = v1::READ_MODE_LINEARIZABLE;
-  v1::RangeRequest range;
-  range.set_prefix(prefix_);
-  RangeReader reader(client_, range, options);
-  Keys keys;
-  while (true) {
-    ASSIGN_OR_RETURN(const std::optional<v1::RangeResponse> page, reader.Next());
-    if (!page.has_value()) break;
-    for (const v1::KeyValue& kv : page->kvs()) keys.emplace_hint(keys.end(), kv.key(), kv);
-  }
-  v1::CreateWatch watch;
-  watch.set_prefix(prefix_);
-  watch.set_from_revision(reader.revision() + 1);
-  ASSIGN_OR_RETURN(watcher_, Watcher::Create(client_, watch, options));
+  ASSIGN_OR_RETURN(rpc::WatchedKeys loaded, rpc::ListAndWatch(client_, prefix_, std::move(options)));
+  watcher_ = std::move(loaded.watcher);
   const std::lock_guard lock(mutex_);
-  keys_.swap(keys);
-  revision_ = reader.revision();
+  keys_.swap(loaded.keys);
+  revision_ = loaded.revision;
   return OkStatus();
 }
 
@@ -42,10 +30,7 @@ Status Mirror::Follow(const std::stop_token& stop) {
     return events.status();
   }
   const std::lock_guard lock(mutex_);
-  for (const v1::WatchEvent& event : *events) {
-    keys_.erase(event.kv().key());
-    if (!event.deleted()) keys_.emplace(event.kv().key(), event.kv());
-  }
+  for (const v1::WatchEvent& event : *events) rpc::ApplyEvent(event, keys_);
   revision_ = watcher_->revision();
   return OkStatus();
 }

@@ -70,6 +70,7 @@ Status CheckRead(const ReadOptions& read) {
 Status CheckOptions(const ClientOptions& options) {
   RETURN_IF_ERROR(CheckEndpoints(options.endpoints));
   RETURN_IF_ERROR(rpc::CheckTlsFiles(options.tls));
+  if (options.user.empty() != options.password.empty()) return WrongOption("user and password must be given together");
   RETURN_IF_ERROR(CheckPositive("timeout", options.timeout));
   RETURN_IF_ERROR(CheckPositive("attempt_timeout", options.attempt_timeout));
   RETURN_IF_ERROR(CheckUpToAnHour("outcome_time", options.outcome_time));

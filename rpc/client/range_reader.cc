@@ -17,11 +17,13 @@ namespace decree {
 // A call of StreamRange. gRPC's blocking form has no time limit for a single message.
 class RangeReader::Stream {
  public:
-  Stream(v1::KV::Stub& stub, v1::RangeRequest range, Duration patience, const std::stop_token& stop)
+  Stream(v1::KV::Stub& stub, v1::RangeRequest range, const rpc::LoginToken& token, Duration patience,
+         const std::stop_token& stop)
       : patience_(patience), stop_(stop), on_stop_(stop, [this] { context_.TryCancel(); }) {
     // What the keys held at a revision is the same at every node that has it.
     range.set_read(v1::READ_MODE_STALE);
     range.clear_freshness();
+    rpc::AddToken(token, context_);
     reader_ = stub.AsyncStreamRange(&context_, range, &queue_, this);
     // At once, so that the node holds on to the revision while the caller is busy with the page before.
     is_open_ = Await();
@@ -86,7 +88,8 @@ Result<std::optional<v1::RangeResponse>> RangeReader::Next() {
     const ClientOptions& options = client_.options();
     const std::shared_ptr<rpc::EndpointStubs> stubs = client_.core_->StubsOf(streams_++ % options.endpoints.size());
     const Duration patience = std::min(options.attempt_timeout, options_.timeout.value_or(options.timeout));
-    stream_ = std::make_unique<Stream>(stubs->kv, rest_, std::min(patience, rpc::kTimeoutMax), options_.stop);
+    stream_ = std::make_unique<Stream>(stubs->kv, rest_, client_.core_->Token(), std::min(patience, rpc::kTimeoutMax),
+                                       options_.stop);
   }
   return std::optional(std::move(page));
 }

@@ -48,6 +48,10 @@ Property<std::string> Subject::value() const {
   return {keys_, [](v1::Compare& compare, std::string value) { compare.set_value(std::move(value)); }};
 }
 
+Property<int64_t> Subject::number() const {
+  return {keys_, [](v1::Compare& compare, int64_t number) { compare.set_number(number); }};
+}
+
 Property<uint64_t> Subject::version() const {
   return {keys_, [](v1::Compare& compare, uint64_t version) { compare.set_version(version); }};
 }

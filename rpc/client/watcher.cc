@@ -1,7 +1,9 @@
 #include "decree/watcher.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "absl/strings/strip.h"
 #include "rpc/client/core/resuming_stream.h"
 #include "rpc/client/errors.h"
 #include "rpc/common/failure.h"
@@ -19,8 +21,13 @@ uint32_t ClusterOfToken(const std::string& token) {
 Result<std::unique_ptr<Watcher>> Watcher::Create(Client& client, v1::CreateWatch watch, const CallOptions& options) {
   CallOptions linearizable = options;
   linearizable.read = v1::READ_MODE_LINEARIZABLE;
-  ASSIGN_OR_RETURN(const v1::GetResponse current, client.Get(std::string(1, '\0'), linearizable));
-  return std::unique_ptr<Watcher>(new Watcher(client, std::move(watch), current.header()));
+  // Any key gives the current revision, but the user may be allowed to read only the watched ones.
+  const Result<v1::GetResponse> current =
+      client.Get(std::max({watch.key(), watch.first(), watch.prefix(), std::string(1, '\0')}), linearizable);
+  if (!current.ok()) {
+    return rpc::Reworded(current.status(), StrCat("watch: ", absl::StripPrefix(current.status().message(), "get: ")));
+  }
+  return std::unique_ptr<Watcher>(new Watcher(client, std::move(watch), current->header()));
 }
 
 Result<std::unique_ptr<Watcher>> Watcher::OfKey(Client& client, std::string key, uint64_t from_revision) {

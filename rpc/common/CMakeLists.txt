@@ -30,3 +30,4 @@ target_compile_options(decree_status_json PRIVATE ${decree_cold_code})
 
 add_subdirectory(backup)
 add_subdirectory(options)
+add_subdirectory(text)

@@ -2,7 +2,7 @@
 add_library(decree_server_options STATIC server_options.cc)
 add_library(decree::server_options ALIAS decree_server_options)
 target_link_libraries(decree_server_options
-  PUBLIC decree_kv decree::paxos_node PRIVATE decree::host_port decree::options)
+  PUBLIC decree_kv decree::paxos_node PRIVATE decree::host_port decree::options decree::passwords)
 target_compile_options(decree_server_options PRIVATE ${decree_cold_code})
 
 add_subdirectory(directory)

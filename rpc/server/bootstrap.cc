@@ -163,10 +163,8 @@ Status CheckAddressIsFree(const Plan& plan) {
 }
 
 // A learner at this address is an earlier attempt of this node, whose directory is gone too.
-Status RemoveEarlierAttempts(const Plan& plan, const v1::NodeStatusResponse& cluster) {
-  ASSIGN_OR_RETURN(
-      const std::unique_ptr<Client> client,
-      Client::Create({.endpoints = plan.others, .timeout = Seconds(30), .sessions = false, .tls = plan.tls}));
+Status RemoveEarlierAttempts(const ServerOptions& server, const Plan& plan, const v1::NodeStatusResponse& cluster) {
+  ASSIGN_OR_RETURN(const std::unique_ptr<Client> client, ConnectAsOperator(server, plan.others));
   for (const v1::Member& member : cluster.members()) {
     if (member.voter() || member.peer_address() != plan.self.peer_address) continue;
     v1::ChangeMembersRequest request;
@@ -196,8 +194,8 @@ Status Rejoin(ServerOptions server, const Plan& plan, const v1::NodeStatusRespon
                << (join.replaces != 0 ? StrCat("n", join.replaces) : "none");
   const std::string interrupted = StrCat(server.data, "/", kJoiningFile);
   if (files.Exists(interrupted)) RETURN_IF_ERROR(files.Remove(interrupted));
-  RETURN_IF_ERROR(RemoveEarlierAttempts(plan, cluster));
   server.command_tls = plan.tls;
+  RETURN_IF_ERROR(RemoveEarlierAttempts(server, plan, cluster));
   while (true) {
     Status joined = JoinCluster(server, join, files).status();
     if (!absl::IsUnavailable(joined) && !absl::IsDeadlineExceeded(joined)) return joined;

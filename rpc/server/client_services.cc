@@ -9,12 +9,27 @@
 #include "rpc/api/native/coordination_api.h"
 
 namespace decree::rpc {
+namespace {
+
+std::vector<std::string> AuthWarningsFor(const ClientServices::Options& options) {
+  std::vector<std::string> warnings;
+  if (options.accepts_clear_peers) {
+    warnings.emplace_back(
+        "the peer port accepts clear text, so anyone who reaches it bypasses authentication; set up peer TLS");
+  }
+  if (!options.has_client_tls)
+    warnings.emplace_back("the client port has no TLS, so passwords and tokens travel in clear text");
+  return warnings;
+}
+
+}  // namespace
 
 ClientServices::ClientServices(const Parts& parts, const Options& options, StatusSources status)
     : parts_(parts),
       status_sources_(std::move(status)),
       lookups_(parts.loop, kReadThreads),
       scans_(parts.loop),
+      hashing_(parts.loop),
       kv_(parts.loop, parts.node, parts.machine, parts.forwarder,
           {.admission = parts.admission,
            .forwarded = parts.forwarded,
@@ -28,14 +43,16 @@ ClientServices::ClientServices(const Parts& parts, const Options& options, Statu
       status_(ReportSources(options)),
       admin_(parts.loop, parts.node, status_),
       backups_(parts.loop, parts.node, parts.machine, parts.identity, parts.backup_reads),
+      admin_gate_(parts.machine, kv_, admin_, backups_, member_changes_),
+      auth_(parts.loop, kv_, hashing_, options.auth, AuthWarningsFor(options)),
       kv_api_(parts.loop, parts.methods, kv_, parts.admission, parts.answers.ordinary),
       event_streams_(parts.answers.events),
       renewal_streams_(parts.answers.ordinary),
-      etcd_api_(AdapterParts(), {parts.node.replica(), parts.machine, admin_, backups_, member_changes_,
-                                 options.has_client_tls, options.has_peer_tls}),
+      etcd_api_(AdapterParts(), {parts.node.replica(), parts.machine, admin_gate_, auth_, options.has_client_tls,
+                                 options.has_peer_tls}),
       health_(parts.methods, parts.answers.ordinary),
       reflection_(parts.loop, parts.methods, parts.answers.ordinary) {
-  OfferAdminApi(parts.methods, admin_, backups_, member_changes_);
+  OfferAdminApi(parts.methods, parts.admission, admin_gate_, auth_);
   OfferCoordinationApi(AdapterParts());
 }
 

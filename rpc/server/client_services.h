@@ -43,8 +43,10 @@ class ClientServices {
     bool uses_lease = true;
     bool must_jump = false;  // see RestoreJump
     WatchLimits watches = {};
+    AuthOptions auth = {};
     bool has_client_tls = false;
     bool has_peer_tls = false;
+    bool accepts_clear_peers = true;
   };
   // What the status reports about the rest of the node.
   struct StatusSources {
@@ -82,6 +84,7 @@ class ClientServices {
   const StatusSources status_sources_;
   BackgroundThreads lookups_;
   BackgroundThreads scans_;
+  BackgroundThreads hashing_;
   KvService kv_;
   Coordination coordination_;
   MemberChanges member_changes_;
@@ -89,6 +92,8 @@ class ClientServices {
   NodeStatusReport status_;
   AdminService admin_;
   BackupService backups_;
+  AdminGate admin_gate_;
+  AuthService auth_;
   KvApi kv_api_;
   StreamGroup event_streams_;
   StreamGroup renewal_streams_;

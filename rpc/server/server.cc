@@ -153,8 +153,10 @@ void Server::MakeServices() {
                                             .uses_lease = options_.core.uses_lease,
                                             .must_jump = RestoreJump::IsRequiredBy(identity.founding),
                                             .watches = options_.watches,
+                                            .auth = options_.auth,
                                             .has_client_tls = options_.client_tls.has_tls(),
-                                            .has_peer_tls = options_.peer_tls.has_tls()},
+                                            .has_peer_tls = options_.peer_tls.has_tls(),
+                                            .accepts_clear_peers = options_.peer_tls.accepts_clear_text()},
                     ClientServices::StatusSources{.fill = fill_status, .problems = list_problems});
   const PeerLinkOptions links = LinkOptions(options_, *tls_.peer);
   monitor_.emplace(

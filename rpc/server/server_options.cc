@@ -17,9 +17,11 @@
 #include "rpc/common/options/checks.h"
 #include "rpc/common/options/help_format.h"
 #include "rpc/common/options/layered_options.h"
+#include "rpc/common/options/password_input.h"
 #include "rpc/common/options/tls_flags.h"
 #include "rpc/common/options/units.h"
 #include "rpc/common/version.h"
+#include "rpc/service/auth/passwords.h"
 
 namespace decree::rpc {
 namespace {
@@ -68,6 +70,27 @@ void AddIdentityOptions(LayeredOptions& all, ServerOptions& options) {
                 "--listen-http");
   all.BeginGroup(kCommandTlsOptions);
   AddClientTlsFlags(all, options.command_tls);
+}
+
+StatusOr<std::string> ReadRecoveryPassword(const std::string& file) {
+  ASSIGN_OR_RETURN(std::string password, ReadPasswordFile("--recovery-password-file", file));
+  const Status check = CheckPassword(password);
+  if (!check.ok()) return absl::InvalidArgumentError(StrCat("--recovery-password-file: ", check.message()));
+  return password;
+}
+
+void AddAuthOptions(LayeredOptions& all, ServerOptions& options) {
+  all.BeginGroup("Authentication options");
+  all.AddDuration("token-ttl", options.auth.token_ttl, "How long a token from this node is valid for new calls",
+                  Seconds(1), std::chrono::hours(365 * 24));
+  all.Add("password-cost", options.auth.password_cost, "The bcrypt cost of new passwords; each step doubles the time")
+      ->check(Between(4, 14));
+  all.Add("recovery-password-file", options.recovery_password_file,
+          "Also accept the password in this file for the user root, to replace a lost one")
+      ->type_name("FILE");
+  all.Add("user", options.user, "The user as whom `join` and `run` add this node to a cluster with authentication");
+  all.Add("password-file", options.password_file, "The password of --user; DECREED_PASSWORD works too")
+      ->type_name("FILE");
 }
 
 void AddProtocolOptions(LayeredOptions& all, ServerOptions& options) {
@@ -517,11 +540,12 @@ CommandLine ParseCommandLine(const std::vector<std::string>& arguments, std::ost
   CLI::App app("Run and maintain a node of Decree, a replicated key-value store", "decreed");
   app.footer(kFooter);
   app.set_version_flag("--version", std::string(kVersion));
-  LayeredOptions all(app, "DECREED_");
+  LayeredOptions all(app, "DECREED_", {"DECREED_PASSWORD"});
   bool print_config = false;
   app.add_flag("--print-config", print_config, "Print the effective options as a --config file, and exit")
       ->group(kCommonOptions);
   AddIdentityOptions(all, line.server);
+  AddAuthOptions(all, line.server);
   AddProtocolOptions(all, line.server);
   AddLimitOptions(all, line.server);
   AddStorageOptions(all, line.server);
@@ -565,6 +589,11 @@ CommandLine ParseCommandLine(const std::vector<std::string>& arguments, std::ost
   }
   if (is_founding) {
     if (const Status status = line.init.Check(line.server); !status.ok()) return refuse(std::string(status.message()));
+  }
+  if (serves && !server.recovery_password_file.empty()) {
+    const StatusOr<std::string> password = ReadRecoveryPassword(server.recovery_password_file);
+    if (!password.ok()) return refuse(std::string(password.status().message()));
+    line.server.auth.recovery_password = *password;
   }
   line.action = ActionOf(app);
   return line;

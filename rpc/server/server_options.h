@@ -19,6 +19,7 @@
 #include "rpc/common/tls_settings.h"
 #include "rpc/limits/admission.h"
 #include "rpc/limits/response_pools.h"
+#include "rpc/service/auth/auth_options.h"
 #include "rpc/service/kv/history_limits.h"
 #include "rpc/service/watch/watch_limits.h"
 
@@ -44,6 +45,11 @@ struct ServerOptions {
   TlsSettings client_tls;
   TlsSettings peer_tls;
   TlsOptions command_tls;  // with which `join` and `rebuild` connect to the cluster
+  AuthOptions auth;
+  std::string recovery_password_file;
+  // As whom `join` and `run` change the members.
+  std::string user;
+  std::string password_file;
 
   paxos::Options core = CoreDefaults();
   paxos::LogOptions log;

@@ -1,5 +1,8 @@
 # The key-value service and forwarding. The simulator links this too.
 add_library(decree_rpc_service STATIC
+  auth/access_control.cc
+  auth/auth_errors.cc
+  auth/tokens.cc
   forwarded_call.cc
   forwarder.cc
   kv/answers.cc
@@ -22,7 +25,7 @@ add_library(decree::rpc_service ALIAS decree_rpc_service)
 set_source_files_properties(kv/kv_service.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 target_link_libraries(decree_rpc_service
   PUBLIC decree::paxos_node decree::rpc_base decree::rpc_limits decree_kv absl::flat_hash_map
-  PRIVATE absl::time)
+  PRIVATE absl::time OpenSSL::Crypto)
 
 # Watches, leases and locks, on top of the key-value service. The simulator links this too.
 add_library(decree_rpc_coordination STATIC
@@ -40,6 +43,7 @@ target_link_libraries(decree_rpc_coordination PUBLIC decree::rpc_service)
 
 # What operators ask of a node.
 add_library(decree_rpc_admin STATIC
+  admin/admin_gate.cc
   admin/admin_service.cc
   admin/backup_service.cc
   admin/member_changes.cc
@@ -47,7 +51,12 @@ add_library(decree_rpc_admin STATIC
   admin/node_status_report.cc
   admin/problem_ages.cc
   admin/promotion.cc
+  auth/auth_service.cc
 )
 add_library(decree::rpc_admin ALIAS decree_rpc_admin)
-target_link_libraries(decree_rpc_admin PUBLIC decree::rpc_service PRIVATE decree::host_port)
+target_link_libraries(decree_rpc_admin PUBLIC decree::rpc_service PRIVATE decree::host_port decree::passwords)
 target_compile_options(decree_rpc_admin PRIVATE ${decree_cold_code})
+
+add_library(decree_passwords STATIC auth/passwords.cc)
+add_library(decree::passwords ALIAS decree_passwords)
+target_link_libraries(decree_passwords PUBLIC decree::paxos_base PRIVATE OpenSSL::Crypto ${CRYPT_LIBRARY})

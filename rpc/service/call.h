@@ -1,6 +1,7 @@
 #pragma once
 // One request of a client, whether it came by a unary call or a pipeline, and the way back for its answer.
 
+#include <chrono>
 #include <memory>
 #include <optional>
 #include <string>
@@ -14,11 +15,17 @@
 
 namespace decree::rpc {
 
+// No valid token is as long.
+inline constexpr size_t kTokenBytesMax = 512;
+
 // Who a caller claims to be, and the request metadata that Decree uses.
 struct CallerIdentity {
   std::string user;              // the common name of its verified certificate; empty without one
   std::string token;             // the metadata `token`, unchecked
   bool requires_leader = false;  // the metadata `hasleader` is "true"
+  // The token's expiry is compared with this time, so it does not end an open stream.
+  std::chrono::system_clock::time_point presented_at = {};
+  bool is_system = false;  // The node acts for itself.
 };
 
 // Where a request spent its time, for the metrics and the log of slow requests.

@@ -89,4 +89,9 @@ class DetachedCaller final : public CallBase {
   const CallerIdentity identity_;
 };
 
+// The parent for a request that the node makes with its own rights, at the expense of `client`.
+inline AnyCallPtr SystemCallerFor(const CallBase& client) {
+  return std::make_shared<DetachedCaller>(client.caller(), CallerIdentity{.is_system = true}, client.shared_taker());
+}
+
 }  // namespace decree::rpc

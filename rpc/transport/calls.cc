@@ -50,10 +50,7 @@ void Calls::OnArrived(std::unique_ptr<ServerCall> call) {
   const Methods::Entry* const entry = methods_.Find(call->path());
   if (entry == nullptr) {
     if (!unavailable_.empty()) return Refusal::Tell(std::move(call), AskAnother(unavailable_));
-    const bool is_about_users = call->path().starts_with("/etcdserverpb.Auth/");
-    const std::string why =
-        StrCat(Printable(call->path(), kMethodBytesMax), " is not known here; ",
-               is_about_users ? "Decree has no users or roles, so use client certificates" : purpose_);
+    const std::string why = StrCat(Printable(call->path(), kMethodBytesMax), " is not known here; ", purpose_);
     return Refusal::Tell(std::move(call), NotExecuted(absl::StatusCode::kUnimplemented, why));
   }
   call->SetMethod(entry->method);

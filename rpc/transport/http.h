@@ -22,6 +22,8 @@ struct HttpRequest {
   std::string path;
   std::string body;
   std::string caller;  // its address, as gRPC would name it
+  std::string user;    // the common name of its verified certificate
+  std::string authorization;
   bool is_post = false;
   bool is_cross_site = false;  // A browser has sent it for some page.
   bool requires_leader = false;

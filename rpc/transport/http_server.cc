@@ -57,6 +57,20 @@ constexpr char kContentPolicy[] =
     "'none'";
 
 // The same rules as gRPC's on this port. Throws if OpenSSL rejects a file.
+// A client is asked for a certificate only if the handshake verifies it.
+std::string CommonNameOfPeer(const SSL* connection) {
+  const X509* const certificate = SSL_get0_peer_certificate(connection);
+  if (certificate == nullptr) return "";
+  const X509_NAME* const subject = X509_get_subject_name(certificate);
+  const int index = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
+  if (index < 0) return "";
+  unsigned char* text = nullptr;
+  const int bytes = ASN1_STRING_to_UTF8(&text, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, index)));
+  std::string name(text, text + std::max(bytes, 0));
+  OPENSSL_free(text);
+  return name;
+}
+
 std::unique_ptr<asio::ssl::context> MakeTlsContext(const std::string& cert, const std::string& key,
                                                    const std::string& authorities) {
   auto context = std::make_unique<asio::ssl::context>(asio::ssl::context::tls_server);
@@ -231,6 +245,8 @@ class HttpServer::Session : public std::enable_shared_from_this<Session> {
     const HttpRequest request{.path = path,
                               .body = std::move(message.body()),
                               .caller = address_,
+                              .user = tls_.has_value() ? CommonNameOfPeer(tls_->native_handle()) : "",
+                              .authorization = std::string(message[http::field::authorization]),
                               .is_post = message.method() == http::verb::post,
                               .is_cross_site = message.count(http::field::origin) > 0,
                               .requires_leader = message["Grpc-Metadata-Hasleader"] == "true"};

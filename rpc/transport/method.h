@@ -16,7 +16,8 @@ namespace decree::rpc {
 class MethodMetrics;
 struct Failure;
 
-// The highest right that a call of the method can need.
+// The highest right that a call of the method can need. While authentication is on, kAdmin needs the role root, and
+// the services check kRead and kWrite against the keys of each request.
 enum class Access { kPublic, kRead, kWrite, kAdmin, kPeer };
 
 constexpr const char* NameOf(Access access) {

@@ -87,10 +87,21 @@ std::string ServerCall::caller() const {
   return named.empty() ? peer : named;
 }
 
-CallerIdentity ServerCall::Identity() const {
-  return {.user = AuthProperty(GRPC_X509_CN_PROPERTY_NAME),
-          .token = Metadata("token"),
-          .requires_leader = Metadata("hasleader") == "true"};
+const CallerIdentity& ServerCall::Identity() const {
+  if (identity_.has_value()) return *identity_;
+  const bool is_gateway = !Metadata(kGatewayCallerKey).empty() && !context_.peer().starts_with("ipv");
+  return identity_.emplace(
+      CallerIdentity{.user = is_gateway ? Metadata(kGatewayUserKey) : AuthProperty(GRPC_X509_CN_PROPERTY_NAME),
+                     .token = Metadata(is_gateway ? kGatewayTokenKey : "token"),
+                     .requires_leader = Metadata("hasleader") == "true",
+                     .presented_at = std::chrono::system_clock::now()});
+}
+
+void ServerCall::SetToken(const std::string& token) {
+  CallerIdentity identity = Identity();
+  identity.token = token.substr(0, kTokenBytesMax);
+  identity.presented_at = std::chrono::system_clock::now();
+  identity_ = std::move(identity);
 }
 
 Duration ServerCall::TimeLeftOr(Duration fallback) const {

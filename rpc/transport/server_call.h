@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include <google/protobuf/io/zero_copy_stream.h>
@@ -27,8 +28,11 @@
 
 namespace decree::rpc {
 
-// The metadata in which the JSON gateway names its client. Only calls from within the process may set it.
+// The metadata in which the JSON gateway passes on its client's address, certificate name and token. Only calls from
+// within the process may set it.
 inline constexpr char kGatewayCallerKey[] = "decree-gateway-caller";
+inline constexpr char kGatewayUserKey[] = "decree-gateway-user-bin";
+inline constexpr char kGatewayTokenKey[] = "decree-gateway-token-bin";
 
 class ServerCall {
  public:
@@ -70,7 +74,9 @@ class ServerCall {
   std::string caller() const;
   // The caller's verified certificate as PEM; empty if it has none.
   std::string CallerCertificate() const;
-  CallerIdentity Identity() const;
+  const CallerIdentity& Identity() const;
+  // Replaces the token of the call's metadata.
+  void SetToken(const std::string& token);
 
   // Sets the handler, which owns this object, and keeps it alive until the call is gone. Call it before any of the
   // following.
@@ -132,6 +138,7 @@ class ServerCall {
   std::shared_ptr<Callers::Connection> connection_;
   std::shared_ptr<Handler> handler_;  // until the call is gone
   grpc::ByteBuffer received_;
+  mutable std::optional<CallerIdentity> identity_;  // read when it is first needed
 
   Callers::CallState state_;
   bool is_writing_ = false;

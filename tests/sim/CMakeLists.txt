@@ -17,6 +17,7 @@ add_library(decree_sim STATIC
   sim_machine.cc
   sim_node.cc
   sim_service.cc
+  sim_tenant.cc
   sim_watcher.cc
   simulation.cc
   swarm.cc

@@ -134,7 +134,7 @@ void CalmFaults::ApplySomething() {
   v1::Command command;
   command.mutable_compact()->set_revision(1);
   for (const auto& node : nodes_) {
-    node->Do([bytes = command.SerializeAsString()](paxos::Node& process) {
+    node->Do([bytes = world_.AsSystem(command)](paxos::Node& process) {
       process.Propose(bytes, kTimeNever, [](const paxos::ProposalEnd&) {});
     });
   }

@@ -17,13 +17,13 @@ const paxos::Replica& ReplicaOf(const SimNode* node) { return node->node().repli
 
 bool HasAlarm(const SimNode* node) { return !ReplicaOf(node).alarms().Texts().empty(); }
 
-std::string FillerCommand() {
+v1::Command FillerCommand() {
   constexpr int kUnusedField = 1000;
   v1::Command command;
   command.mutable_compact()->set_revision(1);
   v1::Command::GetReflection()->MutableUnknownFields(&command)->AddLengthDelimited(kUnusedField,
                                                                                    std::string(2500, '.'));
-  return command.SerializeAsString();
+  return command;
 }
 
 }  // namespace
@@ -166,8 +166,8 @@ void LagFaults::WriteFiller() {
   const auto is_applied = std::make_shared<bool>(false);
   for (int i = 0; i < 30 && !*is_applied; ++i) {
     if (SimNode* const leader = Leader()) {
-      leader->Do([is_applied](paxos::Node& process) {
-        process.Propose(FillerCommand(), kTimeNever, [is_applied](const paxos::ProposalEnd& end) {
+      leader->Do([this, is_applied](paxos::Node& process) {
+        process.Propose(world_.AsSystem(FillerCommand()), kTimeNever, [is_applied](const paxos::ProposalEnd& end) {
           *is_applied = *is_applied || end.kind == paxos::ProposalEnd::Kind::kApplied;
         });
       });

@@ -157,7 +157,8 @@ void Oracle::FollowInModel(std::span<const paxos::SlotCommands> slots, std::span
     v1::CommandResult result;
     CHECK(result.ParseFromString(answer.bytes));
     for (; timed < answer.slot.value() - first.value() + 1; ++timed) model_.AdvanceTo(slots[timed].log_time);
-    model_.Follow(slots[answer.slot.value() - first.value()].commands[answer.index], result);
+    const std::string_view command = slots[answer.slot.value() - first.value()].commands[answer.index];
+    if (rights_.Follow(command, result)) model_.Follow(command, result);
   }
   for (; timed < slots.size(); ++timed) model_.AdvanceTo(slots[timed].log_time);
   modelled_ = std::max(modelled_, slots.back().slot);

@@ -13,6 +13,7 @@
 #include "paxos/core/protocol/message.h"
 #include "paxos/core/replica.h"
 #include "tests/sim/event_queue.h"
+#include "tests/sim/rights_model.h"
 #include "tests/support/kv_model.h"
 
 namespace decree::sim {
@@ -54,6 +55,7 @@ class Oracle {
   size_t chosen() const { return chosen_.size(); }
   // The keys after all slots that anybody has applied.
   const check::KvModel& model() const { return model_; }
+  const RightsModel& rights() const { return rights_; }
 
  private:
   using SlotInBallot = std::pair<paxos::Ballot, paxos::Slot>;
@@ -92,6 +94,7 @@ class Oracle {
   std::map<SlotInBallot, paxos::EntryPtr> proposed_;
   std::map<paxos::NodeId, Belief> leases_;
   check::KvModel model_;
+  RightsModel rights_;
   std::map<uint64_t, Instant> promised_until_;  // by client's lease
   std::map<uint64_t, Instant> expired_at_;
   paxos::Slot modelled_;  // the last slot that it has followed

@@ -282,7 +282,7 @@ void SimClient::Finish(const CallPtr& call, bool answered) {
 void SimClient::SendWrite(const CallPtr& call, SimNode& node) {
   const uint32_t attempt = call->attempt;
   const Duration patience = random_.Between(Milliseconds(20), kAttemptMax);
-  const std::string bytes = call->command.SerializeAsString();
+  const std::string bytes = world_.AsSystem(call->command);
   node.Do([this, call, attempt, patience, bytes, &node](paxos::Node& process) {
     process.Propose(bytes, node.clock().Now() + patience, [this, call, attempt, &node](paxos::ProposalEnd end) {
       if (end.kind != paxos::ProposalEnd::Kind::kApplied) {

@@ -160,7 +160,7 @@ void SimClient::SendRequest(const CallPtr& call, SimNode& node, Request request)
 // The model judges commands and their results, which is the form in which nodes forward writes.
 void SimClient::SendCommand(const CallPtr& call, SimNode& node) {
   v1::ForwardedWrite write;
-  write.set_command(call->command.SerializeAsString());
+  write.set_command(world_.AsSystem(call->command));
   write.set_time_left_us(DrawCallOptions(call).timeout / std::chrono::microseconds(1));
   write.set_client(id_);
   const auto respond = [this, call, attempt = call->attempt, &node](const v1::ForwardAnswer& wire) {

@@ -123,7 +123,7 @@ void SimClient::ReplayLater(const Call& call, const CommandResult* result) {
   if (result != nullptr) first = result->SerializeAsString();
   SimNode& node = *nodes_[random_.Below(nodes_.size())];
   world_.queue.After(random_.Between(Milliseconds(10), Seconds(10)),
-                     [this, first, bytes = call.command.SerializeAsString(), &node] {
+                     [this, first, bytes = world_.AsSystem(call.command), &node] {
                        node.Do([this, first, bytes](paxos::Node& process) {
                          process.Propose(bytes, kTimeNever, [this, first](const paxos::ProposalEnd& end) {
                            if (end.kind != paxos::ProposalEnd::Kind::kApplied) return;
@@ -165,7 +165,7 @@ void SimClient::Run(const ErrandPtr& errand) {
   world_.queue.After(world_.network->DrawDelay(), [this, errand, &node] {
     node.Do([this, errand, &node](paxos::Node& process) {
       NoteLeader(process);
-      process.Propose(errand->command.SerializeAsString(), kTimeNever,
+      process.Propose(world_.AsSystem(errand->command), kTimeNever,
                       [this, errand, &node](const paxos::ProposalEnd& end) {
                         if (end.kind != paxos::ProposalEnd::Kind::kApplied) return;
                         Return(node, [errand, answer = node.ReadAnswer(end.answer)] {

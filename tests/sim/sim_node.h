@@ -42,6 +42,12 @@ struct World {
   bool is_upgraded = false;
   // How many of the clients' operations are of the kinds that the model alone judges.
   double modelled_share = 0;
+  // Authentication comes and goes. All clients but the tenant then act as the system, which may do everything.
+  bool has_users = false;
+  std::string AsSystem(v1::Command command) const {
+    if (has_users) command.mutable_principal()->set_is_system(true);
+    return command.SerializeAsString();
+  }
   // See RunOptions.
   bool is_basic = false;
   bool has_only_quorum_reads = false;

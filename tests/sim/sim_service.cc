@@ -96,9 +96,13 @@ std::shared_ptr<rpc::Budget::Holder> SimService::TakerOf(const std::string& clie
   return taker;
 }
 
+rpc::CallerIdentity SimService::IdentityOf(const std::string& user) const {
+  return {.user = user, .token = "", .is_system = user.empty() && world_.has_users};
+}
+
 rpc::AnyCallPtr SimService::DetachedCallerOf(uint32_t client) {
   const std::string address = StrCat("ipv4:10.0.0.", client, ":1000");
-  return std::make_shared<rpc::DetachedCaller>(address, rpc::CallerIdentity(), TakerOf(rpc::ClientOf(address)));
+  return std::make_shared<rpc::DetachedCaller>(address, IdentityOf(""), TakerOf(rpc::ClientOf(address)));
 }
 
 void SimService::Run(std::function<void()> work, std::function<void()> done) {

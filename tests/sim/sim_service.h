@@ -28,6 +28,7 @@ struct CallOptions {
   Duration timeout;
   bool is_pipelined = false;
   std::function<bool()> is_cancelled = [] { return false; };
+  std::string user = {};  // as in a certificate; empty for the system
 };
 
 class SimService final : private rpc::Executor, private rpc::ForwardTransport {
@@ -59,6 +60,8 @@ class SimService final : private rpc::Executor, private rpc::ForwardTransport {
     }
   }
   rpc::Coordination& coordination() { return *coordination_; }
+  rpc::AccessControl& access() { return kv_->access(); }
+  rpc::CallerIdentity IdentityOf(const std::string& user) const;
   // For the calls of a stream.
   rpc::AnyCallPtr DetachedCallerOf(uint32_t client);
   // Serves a write as if node `from` had forwarded it.
@@ -124,7 +127,7 @@ class SimService::Call final : public rpc::Call<Request, Response> {
   bool IsGone() const override { return options_.is_cancelled(); }
   const std::string& caller() const override { return caller_; }
   rpc::Origin origin() const override { return rpc::OriginOf(caller_); }
-  rpc::CallerIdentity Identity() const override { return {}; }
+  rpc::CallerIdentity Identity() const override { return service_.IdentityOf(options_.user); }
   std::optional<Duration> WaitInStream() const override {
     return options_.is_pipelined ? std::optional(Duration::zero()) : std::nullopt;
   }

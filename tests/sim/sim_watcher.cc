@@ -31,15 +31,29 @@ void SimWatcher::Reconnect() {
   current_->node.Do([this, connection = current_, needs_quorum = random_.Chance(0.3)](paxos::Node&) {
     rpc::WatchService& watches = connection->node.service().coordination().watches;
     if (watches.FindObstacle(needs_quorum).has_value()) return;
-    const std::shared_ptr<rpc::WatchSession> session = watches.Open("watcher", needs_quorum, *connection);
+    const std::shared_ptr<rpc::WatchSession> session =
+        watches.Open("watcher", connection->node.service().IdentityOf(user_), needs_quorum, *connection);
     connection->session = session;
     const kv::WatchFilter filter{.range = kv::KeyRange().WithPrefix(prefix_), .with_previous = wants_previous_};
-    CHECK(!session->Add(0, {.filter = filter, .from = revision_ + 1, .with_progress = true}).has_value());
+    if (!session->Add(0, {.filter = filter, .from = revision_ + 1, .with_progress = true}).has_value()) return;
+    CHECK(!user_.empty()) << "watches: a valid one was rejected";
+    session->Close();
   });
 }
 
 void SimWatcher::Connection::Deliver(const rpc::WatchUpdate& update) {
   if (watcher.current_ != this) return;
+  SimService& service = node.service();
+  const kv::Denial denial = service.access()
+                                .RightsOf(service.IdentityOf(watcher.user_))
+                                .CheckRange(kv::Right::kRead, kv::KeyRange().WithPrefix(watcher.prefix_));
+  CHECK(denial == kv::Denial::kNone || update.events.empty()) << "rights: a watch outlived its right";
+  if (update.denial != nullptr) {
+    CHECK(denial != kv::Denial::kNone) << "rights: a watch was denied for no reason";
+    watcher.world_.trace.Count("watch denied");
+    watcher.current_ = nullptr;
+    return session.lock()->Close();
+  }
   if (update.oldest == 0) return watcher.Check(update);
   CHECK_GT(update.oldest, watcher.revision_ + 1) << "watches: cancelled although nothing is missing";
   CHECK_LE(update.oldest, node.view()->state().oldest + 1) << "watches: cancelled without a compaction";

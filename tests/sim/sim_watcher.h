@@ -13,10 +13,11 @@ namespace decree::sim {
 
 class SimWatcher {
  public:
-  SimWatcher(World& world, const Nodes& nodes, std::string prefix, Random random)
+  SimWatcher(World& world, const Nodes& nodes, std::string prefix, Random random, std::string user = "")
       : world_(world),
         nodes_(nodes),
         prefix_(std::move(prefix)),
+        user_(std::move(user)),
         random_(random),
         wants_previous_(random_.Chance(0.5)) {}
 
@@ -46,6 +47,7 @@ class SimWatcher {
   World& world_;
   const Nodes& nodes_;
   const std::string prefix_;
+  const std::string user_;  // empty for the system
   Random random_;
   const bool wants_previous_;
   std::list<Connection> connections_;

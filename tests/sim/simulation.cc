@@ -17,6 +17,7 @@
 #include "tests/sim/sim_client.h"
 #include "tests/sim/sim_holder.h"
 #include "tests/sim/sim_node.h"
+#include "tests/sim/sim_tenant.h"
 #include "tests/sim/sim_watcher.h"
 #include "tests/support/linearizability.h"
 
@@ -86,6 +87,7 @@ class Simulation {
     operator_.Stop();
     for (const auto& client : clients_) client->Stop();
     for (SimHolder& holder : holders_) holder.Stop();
+    tenant_.Stop();
     if (HasBegun()) ExpectEverything();
     return {.hash = world_.trace.hash(),
             .virtual_time = world_.queue.now().time_since_epoch(),
@@ -101,6 +103,7 @@ class Simulation {
     for (uint32_t id = 100; id < 103; ++id) holders_.emplace_back(world_, nodes_, id, random.Fork()).Step();
     for (const char* const prefix : {"", "m", "lock"})
       watchers_.emplace_back(world_, nodes_, prefix, random.Fork()).Step();
+    if (!world_.swarm.faults.Has(Fault::kUpgrade) && random.Chance(0.4)) tenant_.Begin();
   }
 
   void ExpectCoordinationToSettle() {
@@ -122,7 +125,7 @@ class Simulation {
       if (node.IsUp()) {
         v1::Command command;
         command.mutable_compact()->set_revision(compactions_.Between(1, node.ReadKey("").revision));
-        node.Do([bytes = command.SerializeAsString()](paxos::Node& process) {
+        node.Do([bytes = world_.AsSystem(command)](paxos::Node& process) {
           process.Propose(bytes, kTimeNever, [](const paxos::ProposalEnd&) {});
         });
       }
@@ -382,6 +385,7 @@ class Simulation {
   std::unique_ptr<SimClient> last_client_;
   std::list<SimHolder> holders_;
   std::list<SimWatcher> watchers_;
+  SimTenant tenant_{world_, nodes_, Random(options_.seed ^ 0x74656e616e74)};
 };
 
 }  // namespace

@@ -34,15 +34,6 @@ bool Meets(const KeyValue& kv, const Comparison& comparison) {
   return kv.version() == comparison.expected_version() || kv.mod_revision() == comparison.expected_mod_revision();
 }
 
-std::optional<int64_t> NumberIn(const std::string& value) {
-  const size_t sign = value.starts_with('-') ? 1 : 0;
-  if (value.size() == sign || value.size() > 20) return std::nullopt;
-  if (value.find_first_not_of("0123456789", sign) != std::string::npos) return std::nullopt;
-  errno = 0;
-  const int64_t number = std::strtoll(value.c_str(), nullptr, 10);
-  return errno == 0 ? std::optional(number) : std::nullopt;
-}
-
 CommandResult Refused(CommandResult::Refusal refusal, CommandResult result = {}) {
   result.set_refusal(refusal);
   return result;
@@ -72,6 +63,15 @@ KeyValue ToKeyValue(const KeyView& view) {
 }
 
 }  // namespace
+
+std::optional<int64_t> NumberIn(const std::string& value) {
+  const size_t sign = value.starts_with('-') ? 1 : 0;
+  if (value.size() == sign || value.size() > 20) return std::nullopt;
+  if (value.find_first_not_of("0123456789", sign) != std::string::npos) return std::nullopt;
+  errno = 0;
+  const int64_t number = std::strtoll(value.c_str(), nullptr, 10);
+  return errno == 0 ? std::optional(number) : std::nullopt;
+}
 
 void ExpectSame(const google::protobuf::Message& found, const google::protobuf::Message& expected,
                 const google::protobuf::Message& asked) {

@@ -24,6 +24,8 @@ bool IsIn(const Range& range, const std::string& key) {
 void ExpectSame(const google::protobuf::Message& found, const google::protobuf::Message& expected,
                 const google::protobuf::Message& asked);
 
+std::optional<int64_t> NumberIn(const std::string& value);
+
 class KvModel {
  public:
   // Follows the next command of the log, to which the state machine has answered `result`. It believes what sessions

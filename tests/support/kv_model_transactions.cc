@@ -64,6 +64,10 @@ bool Relates(const Value& left, v1::Comparison::Relation relation, const Value& 
 bool Meets(const KeyValue& kv, const v1::Comparison& compare) {
   const v1::Comparison::Relation relation = compare.relation();
   if (compare.has_value()) return kv.version() > 0 && Relates(kv.value(), relation, compare.value());
+  if (compare.has_number()) {
+    const std::optional<int64_t> number = kv.version() == 0 ? 0 : NumberIn(kv.value());
+    return number.has_value() && Relates(*number, relation, compare.number());
+  }
   if (compare.has_version()) return Relates(kv.version(), relation, compare.version());
   if (compare.has_create_revision()) return Relates(kv.create_revision(), relation, compare.create_revision());
   if (compare.has_mod_revision()) return Relates(kv.mod_revision(), relation, compare.mod_revision());

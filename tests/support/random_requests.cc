@@ -182,6 +182,8 @@ class Dice {
     random_.Chance(0.3) ? Bound(comparison) : comparison.set_key(key);
     const uint64_t kind = random_.Below(7);
     if (kind <= 1) comparison.set_value(random_.Chance(0.7) ? kv.value() : Value());
+    if (kind == 1 && NumberIn(comparison.value()).has_value()) comparison.set_number(*NumberIn(comparison.value()));
+    if (kind == 1 && comparison.value().empty() && !comparison.has_number()) comparison.set_number(0);
     if (kind == 2) comparison.set_version(Near(kv.version()));
     if (kind == 3) comparison.set_create_revision(Near(kv.create_revision()));
     if (kind == 4) comparison.set_mod_revision(Near(kv.mod_revision()));

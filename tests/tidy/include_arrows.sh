@@ -70,6 +70,7 @@ in_kv() {  # ROOM ROOMS-IT-MAY-INCLUDE
   check "kv/$1" "kv/(($2)/|(error_reason|limits|key_range|transaction_shape)\.h)|decree/v1/|paxos/(base|fs)/|absl/|leveldb/" ""
 }
 in_kv store 'store'
+in_kv auth 'auth'
 in_kv keys 'store|keys'
 in_kv operations 'store|keys|leases|operations'
 in_kv sessions 'store|keys|sessions'
@@ -82,7 +83,7 @@ shared='rpc/common/|decree/(v1/|tls_options\.h|page_keys\.h|read_options\.h)|abs
 # The headers of common/ and loop/ that include no gRPC.
 plain='rpc/common/(failure|host_port|legacy_status|lock_key|printable|range_pages|read_modes|read_token|recent_problems)\.h'
 plain+='|rpc/loop/(executor|scheduler|timer)\.h|decree/(v1/[a-z]+\.pb\.h|page_keys\.h|read_options\.h)|absl/|paxos/base/'
-check rpc/common "$shared" "$leveldb"
+check rpc/common "etcd/|$shared" "$leveldb"
 check rpc/loop "rpc/loop/|$shared" "$leveldb"
 check rpc/limits "rpc/limits/|$plain" "$leveldb|$grpc"
 check rpc/service "rpc/(limits|service)/|kv/|paxos/|$plain" "$leveldb|$grpc"
@@ -99,6 +100,10 @@ check rpc/server/directory "rpc/server/(directory/|server_options\.h)|rpc/loop/|
 # Applications see the first, and link the second.
 check rpc/include 'decree/|absl/' "$leveldb|grpc|glog"
 check rpc/client "rpc/client/|decree/|kv/transaction_shape\.h|$shared" "$leveldb|glog"
-check rpc/cli "rpc/cli/|decree/|rpc/client/(errors|policy/backoff)\.h|kv/(limits|key_range|transaction_shape)\.h|$shared" "$leveldb|grpc"
+check rpc/cli "rpc/cli/|decree/|etcd/|rpc/client/(errors|policy/backoff)\.h|kv/(limits|key_range|transaction_shape)\.h|$shared" "$leveldb"
+# Only the mirror's connection to etcd bypasses the client library.
+for file in "$root"/rpc/cli/*; do
+  [[ $file == */mirror ]] || check "${file#"$root"/}" '' "$grpc"
+done
 
 exit "$violations"

@@ -37,9 +37,11 @@ inline constexpr uint32_t kOwnSessionsLevel = 5;
 inline constexpr uint32_t kRevisionJumpLevel = 6;
 // Since 0.10.0: leases, values above 1 MiB, and the options of puts and ranges that etcd's API needs.
 inline constexpr uint32_t kLeasesLevel = 7;
+// Since 0.11.0: users and roles, numeric compares, and revision jumps that an operator asks for.
+inline constexpr uint32_t kUsersLevel = 8;
 
 // What this program speaks: all levels up to this one.
-inline constexpr uint32_t kSpokenLevel = kLeasesLevel;
+inline constexpr uint32_t kSpokenLevel = kUsersLevel;
 
 // kFailedPrecondition: what to install where the cluster has come to this level, and the program is too old for it.
 Status NeedsNewerVersion(const FeatureLevel& level);

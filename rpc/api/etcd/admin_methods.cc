@@ -1,4 +1,4 @@
-// etcd's Cluster, Maintenance and Auth services.
+// etcd's Cluster and Maintenance services.
 
 #include <algorithm>
 #include <functional>
@@ -53,7 +53,7 @@ void ServeMemberRemove(EtcdApi& api, const CallPtr<pb::MemberRemoveRequest, pb::
   if (member == nullptr) return call->Fail(Verbatim(absl::StatusCode::kNotFound, "etcdserver: member not found"));
   v1::ChangeMembersRequest request;
   request.mutable_remove()->set_node(member->id.value());
-  api.members.Serve(MakeSubCall<v1::ChangeMembersResponse>(
+  api.admin.Serve(MakeSubCall<v1::ChangeMembersResponse>(
       call, request, [&api, call](const auto& changed) { FinishWithMembers(api, *call, changed.members()); }));
 }
 
@@ -152,7 +152,7 @@ class SnapshotSender : public std::enable_shared_from_this<SnapshotSender> {
   }
 
   void ReadBlock() {
-    api_.backups.Serve(MakeSubCall<v1::ReadBackupResponse>(
+    api_.admin.Serve(MakeSubCall<v1::ReadBackupResponse>(
         call_, request_, [self = shared_from_this()](const auto& read) { self->OnBlock(read); }));
   }
 
@@ -208,7 +208,8 @@ void EtcdApi::OfferAdmin() {
   Offer(EtcdMethod("etcdserverpb.Cluster/MemberRemove", Access::kAdmin, {"/v3/cluster/member/remove"}),
         ServeMemberRemove);
   Offer(EtcdMethod("etcdserverpb.Maintenance/Status", Access::kPublic, {"/v3/maintenance/status"}), ServeStatus);
-  Offer(EtcdMethod("etcdserverpb.Maintenance/Alarm", Access::kAdmin, {"/v3/maintenance/alarm"}), ServeAlarm);
+  // The status lists the alarms too. Clearing them needs the role root, which the gate checks.
+  Offer(EtcdMethod("etcdserverpb.Maintenance/Alarm", Access::kPublic, {"/v3/maintenance/alarm"}), ServeAlarm);
   for (Method hash : {EtcdMethod("etcdserverpb.Maintenance/Hash", Access::kAdmin, {"/v3/maintenance/hash"}),
                       EtcdMethod("etcdserverpb.Maintenance/HashKV", Access::kAdmin, {"/v3/maintenance/hashkv"})}) {
     hash.default_timeout = Duration::max();
@@ -217,7 +218,6 @@ void EtcdApi::OfferAdmin() {
   Offer(EtcdMethod("etcdserverpb.Maintenance/MoveLeader", Access::kAdmin, {"/v3/maintenance/transfer-leadership"}),
         ServeMoveLeader);
   Offer(EtcdMethod("etcdserverpb.Maintenance/Defragment", Access::kAdmin, {"/v3/maintenance/defragment"}), ServeNoOp);
-  Offer(EtcdMethod("etcdserverpb.Auth/AuthStatus", Access::kPublic, {"/v3/auth/status"}), ServeNoOp);
   OfferStreamed<pb::Ignored, pb::SnapshotResponse>(
       methods, EtcdMethod("etcdserverpb.Maintenance/Snapshot", Access::kAdmin, {"/v3/maintenance/snapshot"}), admission,
       pools.ordinary, [this](const SnapshotCall& call) { std::make_shared<SnapshotSender>(*this, call)->ReadBlock(); });
@@ -235,7 +235,6 @@ void EtcdApi::OfferAdmin() {
          "this is a Decree cluster; use `decree member promote`");
   reject("etcdserverpb.Maintenance/Downgrade", "/v3/maintenance/downgrade",
          "this is a Decree cluster; its nodes can be downgraded until `decree upgrade finish`");
-  reject("etcdserverpb.Auth/Authenticate", "/v3/auth/authenticate", "etcdserver: authentication is not enabled");
 }
 
 }  // namespace decree::rpc::etcd

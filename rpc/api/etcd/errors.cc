@@ -5,6 +5,45 @@
 namespace decree::rpc::etcd {
 namespace {
 
+std::optional<Failure> FindAuthError(v1::ErrorDetail::Reason reason) {
+  using Detail = v1::ErrorDetail;
+  const auto unmet = [](const char* text) {
+    return Verbatim(absl::StatusCode::kFailedPrecondition, StrCat("etcdserver: ", text));
+  };
+  switch (reason) {
+    case Detail::REASON_NO_CREDENTIALS:
+      return Invalid("user name is empty");
+    case Detail::REASON_INVALID_TOKEN:
+      return Verbatim(absl::StatusCode::kUnauthenticated, "etcdserver: invalid auth token");
+    case Detail::REASON_PERMISSION_DENIED:
+      return Verbatim(absl::StatusCode::kPermissionDenied, "etcdserver: permission denied");
+    case Detail::REASON_WRONG_PASSWORD:
+      return Invalid("authentication failed, invalid user ID or password");
+    case Detail::REASON_ROOT_PROTECTED:
+      return Invalid("invalid auth management");
+    case Detail::REASON_AUTH_DISABLED:
+      return unmet("authentication is not enabled");
+    case Detail::REASON_USER_EXISTS:
+      return unmet("user name already exists");
+    case Detail::REASON_USER_NOT_FOUND:
+      return unmet("user name not found");
+    case Detail::REASON_ROLE_EXISTS:
+      return unmet("role name already exists");
+    case Detail::REASON_ROLE_NOT_FOUND:
+      return unmet("role name not found");
+    case Detail::REASON_ROLE_NOT_GRANTED:
+      return unmet("role is not granted to the user");
+    case Detail::REASON_PERMISSION_NOT_GRANTED:
+      return unmet("permission is not granted to the role");
+    case Detail::REASON_NO_ROOT_USER:
+      return unmet("root user does not exist");
+    case Detail::REASON_NO_ROOT_ROLE:
+      return unmet("root user does not have root role");
+    default:
+      return std::nullopt;
+  }
+}
+
 std::optional<Failure> FindError(v1::ErrorDetail::Reason reason) {
   using absl::StatusCode;
   using Detail = v1::ErrorDetail;
@@ -31,7 +70,7 @@ std::optional<Failure> FindError(v1::ErrorDetail::Reason reason) {
     case Detail::REASON_LOCK_LOST:
       return Verbatim(StatusCode::kUnknown, "mutex: session is expired");
     default:
-      return std::nullopt;
+      return FindAuthError(reason);
   }
 }
 

@@ -14,21 +14,19 @@
 #include "rpc/api/etcd/count_cache.h"
 #include "rpc/api/etcd/errors.h"
 #include "rpc/common/read_token.h"
-#include "rpc/service/admin/admin_service.h"
-#include "rpc/service/admin/backup_service.h"
-#include "rpc/service/admin/member_changes.h"
+#include "rpc/service/admin/admin_gate.h"
+#include "rpc/service/auth/auth_service.h"
 #include "rpc/service/sub_call.h"
 #include "rpc/transport/unary_call.h"
 
 namespace decree::rpc::etcd {
 
-// What the Cluster and Maintenance services need beside `ApiParts`.
+// What the Cluster, Maintenance and Auth services need beside `ApiParts`.
 struct AdminParts {
   const paxos::Replica& replica;
   const kv::StateMachine& machine;
-  AdminService& admin;
-  BackupService& backups;
-  MemberChanges& members;
+  AdminGate& admin;
+  AuthService& auth;
   bool has_client_tls = false;
   bool has_peer_tls = false;
 };
@@ -52,6 +50,7 @@ class EtcdApi : public ApiParts, public AdminParts {
     OfferLease();
     OfferLocks();
     OfferAdmin();
+    OfferAuth();
   }
 
   void FillHeader(uint64_t revision, pb::ResponseHeader& header) {
@@ -85,8 +84,11 @@ class EtcdApi : public ApiParts, public AdminParts {
  private:
   template <typename Request, typename Response>
   void Offer(Method method, void (*serve)(EtcdApi&, const CallPtr<Request, Response>&)) {
-    OfferUnary<Request, Response>(methods, std::move(method), &admission,
-                                  [this, serve](const auto& call) { serve(*this, call); });
+    const bool needs_root = method.access == Access::kAdmin;
+    OfferUnary<Request, Response>(methods, std::move(method), &admission, [this, serve, needs_root](const auto& call) {
+      if (!needs_root) return serve(*this, call);
+      kv.access().Require(call, NeedsRoot(), [this, serve, call] { serve(*this, call); });
+    });
   }
 
   void OfferKv();
@@ -94,6 +96,7 @@ class EtcdApi : public ApiParts, public AdminParts {
   void OfferLease();
   void OfferLocks();
   void OfferAdmin();
+  void OfferAuth();
 
   CountCache counts_;
   uint64_t term_ = 1;

@@ -103,7 +103,7 @@ void ServeTimeToLive(EtcdApi& api, const CallPtr<pb::LeaseTimeToLiveRequest, pb:
 
 // All leases take under 3 MiB, so the list needs no pages.
 void ServeLeases(EtcdApi& api, const CallPtr<pb::LeaseLeasesRequest, pb::LeaseLeasesResponse>& call) {
-  api.coordination.leases.WhenReadable(call, Budget::Size::kLarge, [&api, call] {
+  api.coordination.leases.WhenListable(call, [&api, call] {
     for (const auto& [deadline, lease] : api.machine.leases().by_deadline())
       call->response().add_leases()->set_id(lease);
     api.Finish(*call, api.machine.state().revision);

@@ -12,10 +12,25 @@
 namespace decree::rpc::etcd {
 namespace {
 
+// etcd's clients recognise an error about users by this form.
+std::string CancelReasonOf(const Failure& failure) {
+  const Failure error = Translate(failure);
+  switch (failure.detail.reason()) {
+    case v1::ErrorDetail::REASON_PERMISSION_DENIED:
+      return "rpc error: code = PermissionDenied desc = " + error.text;
+    case v1::ErrorDetail::REASON_INVALID_TOKEN:
+      return "rpc error: code = Unauthenticated desc = " + error.text;
+    case v1::ErrorDetail::REASON_NO_CREDENTIALS:
+      return "rpc error: code = InvalidArgument desc = " + error.text;
+    default:
+      return failure.text;
+  }
+}
+
 class EtcdWatchStream final : public WatchStream<pb::WatchRequest, pb::WatchResponse> {
  public:
   EtcdWatchStream(EtcdApi& api, std::unique_ptr<ServerCall> call)
-      : WatchStream(api.event_streams, std::move(call), api.coordination.watches),
+      : WatchStream(api, std::move(call)),
         api_(api),
         large_(api.pools.large_events, api.pools.large_bytes_max, wire()) {}
 
@@ -24,6 +39,12 @@ class EtcdWatchStream final : public WatchStream<pb::WatchRequest, pb::WatchResp
   bool IsReady() override { return IsJoining() ? large_.is_reserved() && !has_ended() : WatchStream::IsReady(); }
   // Whether a revision's fragments are being joined, for a watch that does not accept fragments.
   bool IsJoining() const { return large_.bytes() > 0; }
+
+  std::optional<kv::KeyRange> RangeToWatch(const pb::WatchRequest& request) const override {
+    const pb::WatchCreateRequest& create = request.create_request();
+    if (!request.has_create_request()) return std::nullopt;
+    return RangeFrom(create.key().empty() ? std::string(1, '\0') : create.key(), create.range_end());
+  }
 
   void OnClosed() override {
     WatchStream::OnClosed();
@@ -75,7 +96,7 @@ class EtcdWatchStream final : public WatchStream<pb::WatchRequest, pb::WatchResp
       spec.filter.no_deletes |= filter == pb::WatchCreateRequest::NODELETE;
     }
     if (const std::optional<Failure> failure = session().Add(id, std::move(spec)))
-      return absl::UnknownError(failure->text);
+      return absl::UnknownError(CancelReasonOf(*failure));
     if (create.fragment()) accept_fragments_.insert(id);
     return id;
   }
@@ -91,8 +112,9 @@ class EtcdWatchStream final : public WatchStream<pb::WatchRequest, pb::WatchResp
   }
 
   bool OnUpdate(const WatchUpdate& update) override {
-    if (update.oldest != 0) {
+    if (update.oldest != 0 || update.denial != nullptr) {
       pb::WatchResponse response = Remove(update.id);
+      if (update.denial != nullptr) response.set_cancel_reason(CancelReasonOf(*update.denial));
       response.set_compact_revision(static_cast<int64_t>(update.oldest));
       Send(response);
       return false;

@@ -1,9 +1,7 @@
 #include "rpc/api/http/json_gateway.h"
 
-#include <algorithm>
 #include <array>
 #include <deque>
-#include <sstream>
 #include <utility>
 
 #include <google/protobuf/util/json_util.h>
@@ -12,7 +10,9 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_replace.h"
+#include "absl/strings/strip.h"
 #include "rpc/api/etcd/version.h"
+#include "rpc/api/http/json_body.h"
 #include "rpc/common/printable.h"
 
 namespace decree::rpc {
@@ -21,11 +21,6 @@ namespace {
 // The conversion of a response delays probes, so its size is limited.
 constexpr size_t kGatewayResponseBytesMax = 16 << 20;
 constexpr size_t kUnconvertedBytesMax = 48 << 20;
-
-std::unique_ptr<google::protobuf::Message> NewMessage(const google::protobuf::Descriptor* type) {
-  return std::unique_ptr<google::protobuf::Message>(
-      google::protobuf::MessageFactory::generated_factory()->GetPrototype(type)->New());
-}
 
 HttpPart ErrorPart(const grpc::Status& status, bool is_streaming = false) {
   // By gRPC code.
@@ -44,47 +39,20 @@ HttpPart ErrorPart(const grpc::Status& status, bool is_streaming = false) {
           .body = body.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + '\n'};
 }
 
-// A stream's body may hold several messages. An empty body stands for one empty message.
-StatusOr<std::deque<grpc::Slice>> ParseBody(const std::string& body, const Method& method) {
-  const auto is_separator = [](char c) { return c == '{' || c == '[' || c == ','; };
-  if (std::ranges::count_if(body, is_separator) > ptrdiff_t{2} * kTransactionFieldsMax)
-    return absl::InvalidArgumentError("the body has too many fields");
-  google::protobuf::util::JsonParseOptions options;
-  options.ignore_unknown_fields = true;
-  std::deque<grpc::Slice> messages;
-  const std::string_view text = std::string_view(body).substr(body.starts_with("\xef\xbb\xbf") ? 3 : 0);
-  for (std::istringstream input{std::string(text)}; (input >> std::ws).good();) {
-    const size_t first = input.tellg();
-    // This parser only finds the message's end.
-    try {
-      nlohmann::json ignored;
-      input >> ignored;
-    } catch (const nlohmann::json::exception& error) {
-      return absl::InvalidArgumentError(StrCat("the body is not JSON: ", error.what()));
-    }
-    const auto message = NewMessage(method.request_type);
-    const std::string json(text.substr(first, static_cast<size_t>(input.tellg()) - first));
-    if (const auto status = google::protobuf::util::JsonStringToMessage(json, message.get(), options); !status.ok()) {
-      return absl::InvalidArgumentError(StrCat("the body is not a valid ", method.request_type->name(),
-                                               " (keys and values are base64): ", std::string(status.message())));
-    }
-    messages.emplace_back(message->SerializeAsString());
-  }
-  if (messages.empty()) messages.emplace_back();
-  return messages;
-}
-
 }  // namespace
 
 // Writes proceed in the event loop. Reads alternate between it and the HTTP server's thread.
 class JsonGateway::Exchange final : public HttpExchange, public std::enable_shared_from_this<Exchange> {
  public:
-  Exchange(JsonGateway& gateway, Route route, std::deque<grpc::Slice> requests, Deliver deliver)
+  Exchange(JsonGateway& gateway, Route route, std::deque<std::string> requests, Deliver deliver)
       : gateway_(gateway), route_(route), requests_(std::move(requests)), deliver_(std::move(deliver)) {}
   ~Exchange() override { gateway_.unconverted_bytes_ -= counted_bytes_; }
 
   void Start(const HttpRequest& request) {
     context_.AddMetadata(kGatewayCallerKey, request.caller);
+    context_.AddMetadata(kGatewayUserKey, request.user);
+    context_.AddMetadata(kGatewayTokenKey,
+                         std::string(absl::StripPrefix(request.authorization, "Bearer ").substr(0, kTokenBytesMax)));
     if (request.requires_leader) context_.AddMetadata("hasleader", "true");
     call_ = gateway_.stub_.PrepareCall(&context_, route_.method->path, gateway_.loop_.queue());
     call_->StartCall(Then(&Exchange::OnStarted));
@@ -113,7 +81,8 @@ class JsonGateway::Exchange final : public HttpExchange, public std::enable_shar
 
   void WriteNext(bool ok) {
     if (!ok || requests_.empty()) return;
-    const grpc::ByteBuffer message(&requests_.front(), 1);
+    const grpc::Slice bytes(requests_.front());
+    const grpc::ByteBuffer message(&bytes, 1);
     requests_.pop_front();
     grpc::WriteOptions options;
     if (requests_.empty()) options.set_last_message();
@@ -160,7 +129,7 @@ class JsonGateway::Exchange final : public HttpExchange, public std::enable_shar
 
   JsonGateway& gateway_;
   const Route route_;
-  std::deque<grpc::Slice> requests_;
+  std::deque<std::string> requests_;
   const Deliver deliver_;
   grpc::ClientContext context_;
   std::unique_ptr<grpc::GenericClientAsyncReaderWriter> call_;
@@ -202,7 +171,7 @@ std::shared_ptr<HttpExchange> JsonGateway::Begin(const HttpRequest& request, Del
   // Otherwise any web page could write to a node that its visitor can reach.
   if (request.is_cross_site)
     return respond(ErrorPart({grpc::PERMISSION_DENIED, "requests from web pages are rejected; send no Origin header"}));
-  StatusOr<std::deque<grpc::Slice>> messages = ParseBody(request.body, *route->second.method);
+  StatusOr<std::deque<std::string>> messages = ParseJsonBody(request.body, *route->second.method->request_type);
   if (messages.ok() && messages->size() > 1 && !route->second.is_streaming)
     messages = absl::InvalidArgumentError("this method takes one message");
   if (!messages.ok())

@@ -1,14 +1,14 @@
 #pragma once
-// Serves decree.v1.Admin. Its calls bypass admission control, so that an operator can reach an overloaded node.
+// Serves decree.v1.Admin and decree.v1.Auth.
 
-#include "rpc/service/admin/admin_service.h"
-#include "rpc/service/admin/backup_service.h"
-#include "rpc/service/admin/member_changes.h"
+#include "rpc/limits/admission.h"
+#include "rpc/service/admin/admin_gate.h"
+#include "rpc/service/auth/auth_service.h"
 #include "rpc/transport/methods.h"
 
 namespace decree::rpc {
 
-// Adds the methods to the table. The services must outlive all calls.
-void OfferAdminApi(Methods& methods, AdminService& admin, BackupService& backups, MemberChanges& members);
+// The services must outlive all calls. Status and repairs bypass admission control, so that they work under overload.
+void OfferAdminApi(Methods& methods, Admission& admission, AdminGate& admin, AuthService& auth);
 
 }  // namespace decree::rpc

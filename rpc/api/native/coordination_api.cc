@@ -15,16 +15,27 @@ StatusOr<kv::KeyRange> WatchedRangeOf(const v1::CreateWatch& create) {
   if (create.key().empty()) return range;
   if (range != kv::KeyRange()) return absl::InvalidArgumentError("give a key or a range to watch, not both");
   RETURN_IF_ERROR(kv::CheckKey(create.key()));
-  return kv::KeyRange{.first = create.key(), .end = create.key() + '\0'};
+  return kv::RangeOfKey(create.key());
 }
 
 class NativeWatchStream final : public WatchStream<v1::WatchRequest, v1::WatchResponse> {
  public:
   NativeWatchStream(const ApiParts& parts, std::unique_ptr<ServerCall> wire)
-      : WatchStream(parts.event_streams, std::move(wire), parts.coordination.watches), kv_(parts.kv) {}
+      : WatchStream(parts, std::move(wire)), kv_(parts.kv) {}
 
  private:
   bool NeedsQuorum() const override { return true; }
+
+  std::optional<kv::KeyRange> RangeToWatch(const v1::WatchRequest& request) const override {
+    const StatusOr<kv::KeyRange> range = WatchedRangeOf(request.create());
+    return request.has_create() && range.ok() ? std::optional(*range) : std::nullopt;
+  }
+
+  // A stream's token cannot change, so the client needs a new stream.
+  bool FailsForToken(const Failure& failure) {
+    if (failure.code == absl::StatusCode::kUnauthenticated) Fail(failure);
+    return has_ended();
+  }
 
   void OnRequest(const v1::WatchRequest& request) override {
     if (request.has_create()) return Create(request.create());
@@ -50,6 +61,7 @@ class NativeWatchStream final : public WatchStream<v1::WatchRequest, v1::WatchRe
         .from = from,
         .with_progress = create.with_progress()};
     const std::optional<Failure> failure = range.ok() ? session().Add(create.id(), spec) : RejectionOf(range.status());
+    if (failure.has_value() && FailsForToken(*failure)) return;
     v1::WatchResponse response;
     kv_.FillOwnHeader(*response.mutable_header());
     response.set_id(create.id());
@@ -70,6 +82,11 @@ class NativeWatchStream final : public WatchStream<v1::WatchRequest, v1::WatchRe
       sent.set_deleted(event.change->record.deleted);
       FillFromChange(*event.change, *sent.mutable_kv());
       if (event.previous != nullptr) FillFromChange(*event.previous, *sent.mutable_previous());
+    }
+    if (update.denial != nullptr) {
+      if (FailsForToken(*update.denial)) return false;
+      *response.mutable_error() = update.denial->ToRequestError();
+      response.set_cancelled(true);
     }
     if (update.oldest != 0) {
       const std::string text =

@@ -91,6 +91,7 @@ class PipelineService::Pipeline final : public Stream<v1::RequestBatch, v1::Resp
       Admission::Place place = owner_.admission_.Enter(client_, Admission::BytesOf(batch_->next_bytes()));
       if (!place) return WaitForPlace();
       if (!batch_->TakeNext(request_)) continue;
+      if (!request_.token().empty()) wire().SetToken(request_.token());
       if (unanswered_++ == 0) wire().SetBusy(true);
       if (!batch_lag_.has_value()) batch_lag_ = lag_.OnBatch(request_.sent_at_us(), arrived_at_);
       const Duration waited = *batch_lag_ + held;

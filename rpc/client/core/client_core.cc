@@ -47,6 +47,7 @@ void ClientCore::Begin(Operation& operation, Work& work) {
                    operation.why.value_or(LocalError(absl::StatusCode::kDeadlineExceeded, "the deadline has passed")),
                    work);
   }
+  if (AwaitsLogin(operation, work)) return;
   if (options_.sessions && operation.IsWrite() && !EnterSession(operation, work)) return;
   if (!parked_.empty() && NeedsLeader(operation)) return Park(operation, work);
   if (operation.IsRead() && AwaitsSurvey(operation, now, work)) return;
@@ -67,6 +68,7 @@ void ClientCore::Send(Operation& operation, Time now, Work& work) {
   header.set_session(operation.session);
   header.set_number(operation.number);
   if (operation.number != 0) header.set_first_unanswered(FloorFor(operation, now));
+  operation.token = token_;
   operation.Prepare(header);
 
   operation.give_up_at = now + PatienceFor(operation, now);
@@ -131,6 +133,7 @@ void ClientCore::OnFailed(Operation& operation, Time now, Work& work) {
   if (error.is_silent) ++operation.silences;
   NoteBehind(operation, error, now);
   const v1::ErrorDetail::Reason reason = error.detail.reason();
+  if (RenewToken(operation, error, work)) return;
   if (reason == v1::ErrorDetail::REASON_SESSION_UNKNOWN && RenewSession(operation, work)) return;
   if (reason == v1::ErrorDetail::REASON_SESSION_FULL && operation.session == session_.id) session_.numbers.ReleaseAll();
   operation.may_have_run |= error.may_have_run;

@@ -80,6 +80,9 @@ class ClientCore {
   void Close();
   // For calls that bypass the core.
   std::shared_ptr<EndpointStubs> StubsOf(size_t endpoint) const { return lines_[endpoint].channel->Get(); }
+  LoginToken Token();
+  // Makes the next request log in, unless the token has changed since.
+  void DropToken(const LoginToken& rejected);
 
  private:
   using OperationPtr = std::unique_ptr<Operation>;
@@ -142,6 +145,8 @@ class ClientCore {
   void OnSessionOpened(const StatusOr<v1::OpenSessionResponse>& response);
   void OnSessionNotOpened(const Status& status, Work& work);
   void OnWaitedForSession(uint64_t id);
+  void OnLoggedIn(const StatusOr<v1::AuthenticateResponse>& response);
+  void OnWaitedForLogin(uint64_t id);
   void OnProbed(size_t endpoint, Time sent_at, const StatusOr<v1::NodeStatusResponse>& status);
   // Lets the reads that wait for probes look again.
   void OnSurveyNews();
@@ -162,6 +167,11 @@ class ClientCore {
   void Abort(Operation& operation, AttemptError error, Work& work);
   void Begin(Operation& operation, Work& work);
   void Send(Operation& operation, Time now, Work& work);
+  // True if the operation must wait for a token.
+  bool AwaitsLogin(Operation& operation, Work& work);
+  void LogIn(Work& work);
+  // Whether the operation goes on with a new token.
+  bool RenewToken(Operation& operation, const AttemptError& error, Work& work);
   // Gives the write a number in the session. False if it must wait for a session.
   bool EnterSession(Operation& operation, Work& work);
   void OpenSession(Work& work);
@@ -226,6 +236,9 @@ class ClientCore {
   Jitter jitter_;
 
   std::unordered_map<uint64_t, OperationPtr> operations_;  // By id: all that have not ended.
+  LoginToken token_;
+  uint64_t logging_in_ = 0;                  // the operation that logs in, or 0
+  std::vector<uint64_t> waiting_for_login_;  // ids; some may have ended
   Session session_;
   uint64_t opening_ = 0;                        // the operation that opens a session, or 0
   std::optional<AttemptError> why_no_session_;  // how the latest attempt to open one ended

@@ -40,6 +40,7 @@ struct Method<kPrepareCall> {
                       grpc::CompletionQueue& queue) {
     if constexpr (std::is_same_v<Stub, v1::KV::Stub>) return (stubs.kv.*kPrepareCall)(&context, request, &queue);
     if constexpr (std::is_same_v<Stub, v1::Admin::Stub>) return (stubs.admin.*kPrepareCall)(&context, request, &queue);
+    if constexpr (std::is_same_v<Stub, v1::Auth::Stub>) return (stubs.auth.*kPrepareCall)(&context, request, &queue);
     if constexpr (std::is_same_v<Stub, v1::Leases::Stub>)
       return (stubs.leases.*kPrepareCall)(&context, request, &queue);
   }
@@ -159,6 +160,25 @@ struct MethodOf<v1::ClearAlarmsRequest> : Method<&v1::Admin::Stub::PrepareAsyncC
   static constexpr auto kKind = Operation::Kind::kRepeatable;
 };
 template <>
+struct MethodOf<v1::JumpRevisionRequest> : Method<&v1::Admin::Stub::PrepareAsyncJumpRevision> {
+  static constexpr char kName[] = "jump the revision";
+  static constexpr auto kKind = Operation::Kind::kRepeatable;
+};
+template <>
+struct MethodOf<v1::AuthenticateRequest> : Method<&v1::Auth::Stub::PrepareAsyncAuthenticate> {
+  static constexpr char kName[] = "log in";
+};
+template <>
+struct MethodOf<v1::GetAuthRequest> : Method<&v1::Auth::Stub::PrepareAsyncGet> {
+  static constexpr char kName[] = "list users and roles";
+  static constexpr auto kKind = Operation::Kind::kRead;
+};
+template <>
+struct MethodOf<v1::ChangeAuthRequest> : Method<&v1::Auth::Stub::PrepareAsyncChange> {
+  static constexpr char kName[] = "change users or roles";
+  static constexpr auto kKind = Operation::Kind::kLeaderOnly;
+};
+template <>
 struct MethodOf<v1::ReadBackupRequest> : Method<&v1::Admin::Stub::PrepareAsyncReadBackup> {
   static constexpr char kName[] = "backup";
 };
@@ -220,7 +240,7 @@ template <typename Request>
 bool ChangesCluster(const Request& request) {
   if constexpr (std::is_same_v<Request, v1::ChangeMembersRequest>) return !request.dry_run();
   return std::is_same_v<Request, v1::TransferLeadershipRequest> || std::is_same_v<Request, v1::CompactRequest> ||
-         std::is_same_v<Request, v1::ClearAlarmsRequest>;
+         std::is_same_v<Request, v1::ClearAlarmsRequest> || std::is_same_v<Request, v1::ChangeAuthRequest>;
 }
 
 // ---- Operations ----
@@ -236,7 +256,9 @@ class MethodOperation : public Operation {
       : Operation(operation_kind, Method::kName, request.ByteSizeLong()),
         request_(std::move(request)),
         on_attempt_ended_(std::move(on_attempt_ended)),
-        done_(std::move(done)) {}
+        done_(std::move(done)) {
+    needs_login = !std::is_same_v<Request, v1::NodeStatusRequest> && !std::is_same_v<Request, v1::AuthenticateRequest>;
+  }
 
   void End(const Status& status, Consistency& seen) override {
     if (done_ == nullptr) return;
@@ -278,6 +300,7 @@ class UnaryOperation final : public MethodOperation<Method>, private Event {
   void Prepare(const v1::RequestHeader& header) override {
     SetHeader(header, this->request_);
     context_ = std::make_unique<grpc::ClientContext>();
+    AddToken(this->token, *context_);
   }
 
   void Send(const EndpointLines& lines, ClientLoop& loop) override {

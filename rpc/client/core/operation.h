@@ -66,7 +66,7 @@ class Operation {
 
   // ---- Guarded by ClientCore's lock ----
 
-  enum class State { kNew, kWaitingForSession, kWaitingForSurvey, kInFlight, kPausing, kParked };
+  enum class State { kNew, kWaitingForLogin, kWaitingForSession, kWaitingForSurvey, kInFlight, kPausing, kParked };
 
   const Kind kind;
   const std::string name;  // "put", for errors
@@ -79,6 +79,7 @@ class Operation {
   std::optional<std::stop_callback<std::function<void()>>> on_stop;
 
   bool changes_cluster = false;  // an operator's request whose outcome can be unknown, like that of a write
+  bool needs_login = false;
 
   // Of a read that any node can answer.
   bool may_be_hedged = false;
@@ -95,6 +96,7 @@ class Operation {
 
   // The latest attempt.
   size_t endpoint = 0;
+  LoginToken token;
   bool asked_leader_only = false;  // The node was told not to forward.
   Time sent_at;
   Time give_up_at;
@@ -107,6 +109,7 @@ class Operation {
   int redirects = 0;
   int silences = 0;  // attempts sent and not answered in time
   int renewals = 0;  // changes of session
+  int logins = 0;    // changes of token
   bool may_have_run = false;
   bool was_too_stale = false;  // A node could not prove its bound, or lacked its token.
   // Why the latest attempt failed that was not cut short.

@@ -49,6 +49,11 @@ void Pipeline::SendLater(Request& request, Time deadline) {
   if (is_first) expire_at_(deadline);
 }
 
+void Pipeline::SetToken(std::string token) {
+  const std::lock_guard lock(mutex_);
+  token_ = std::move(token);
+}
+
 bool Pipeline::Add(Request& request, Time deadline) {
   request.id_ = next_id_++;
   request.deadline_ = deadline;
@@ -76,6 +81,7 @@ void Pipeline::FlushLocked() {
   if (state_ == State::kOpen && !is_writing_) return Write();
   if (state_ != State::kClosed || is_closing_) return;
   state_ = State::kOpening;
+  stream_token_.clear();
   context_ = std::make_unique<grpc::ClientContext>();
   stream_ = channel_.Get()->kv.PrepareAsyncPipeline(context_.get(), &queue_);
   stream_->StartCall(Tag(started_));
@@ -152,6 +158,7 @@ void Pipeline::Write() {
   unsent_.erase(unsent_.begin(), unsent_.begin() + static_cast<std::ptrdiff_t>(count));
   if (batch.requests_size() == 0) return;
   batch.mutable_requests(0)->set_sent_at_us(ToMicrosecondsUp(now.time_since_epoch()));
+  if (stream_token_ != token_) batch.mutable_requests(0)->set_token(stream_token_ = token_);
   is_writing_ = true;
   stream_->Write(batch, Tag(written_));
 }

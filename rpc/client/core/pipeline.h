@@ -62,6 +62,8 @@ class Pipeline {
   void Send(Request& request, Time deadline);
   // Sends the request with the next `Flush`.
   void SendLater(Request& request, Time deadline);
+  // The requests that are written from now on use this token. Thread-safe.
+  void SetToken(std::string token);
 
   // ---- On the queue's thread ----
 
@@ -114,7 +116,9 @@ class Pipeline {
   State state_ = State::kClosed;
   bool is_closing_ = false;
   bool is_writing_ = false;
-  int under_way_ = 0;  // pending operations of this stream
+  std::string token_;
+  std::string stream_token_;  // the last one sent on this stream
+  int under_way_ = 0;         // pending operations of this stream
   uint64_t next_id_ = 1;
   std::unordered_map<uint64_t, Request*> requests_;  // all that have not ended, by id
   std::set<std::pair<Time, uint64_t>> deadlines_;    // with their ids

@@ -31,8 +31,10 @@ class ResumingStream::Attempt {
  public:
   enum class Outcome { kResponse, kTimeout, kEnded };
 
-  Attempt(const std::shared_ptr<grpc::Channel>& channel, const std::string& path, const std::string& request)
+  Attempt(const std::shared_ptr<grpc::Channel>& channel, const std::string& path, const std::string& request,
+          const LoginToken& token)
       : request_(request), call_(grpc::GenericStub(channel).PrepareCall(&context_, path, &queue_)) {
+    AddToken(token, context_);
     call_->StartCall(this);
   }
 
@@ -88,7 +90,8 @@ class ResumingStream::Attempt {
 };
 
 ResumingStream::ResumingStream(Client& client, std::string path, std::function<std::string()> make_request)
-    : core_(*client.core_),
+    : client_(client),
+      core_(*client.core_),
       path_(std::move(path)),
       make_request_(std::move(make_request)),
       jitter_(std::random_device()()),
@@ -106,18 +109,35 @@ Status ResumingStream::Read(google::protobuf::Message& response, SteadyTime unti
     if (attempt_ == nullptr) SleepUntil(std::min(retry_at_, until), stop);
     if (stop.stop_requested()) return absl::CancelledError("the wait was cancelled");
     if (attempt_ == nullptr && retry_at_ > until) break;
-    if (attempt_ == nullptr)
-      attempt_ = std::make_unique<Attempt>(core_.StubsOf(endpoint_)->channel, path_, make_request_());
+    if (attempt_ == nullptr) RETURN_IF_ERROR(Connect(until, stop));
+    if (attempt_ == nullptr) continue;
     const Attempt::Outcome outcome = attempt_->Read(response, until, stop);
     if (outcome == Attempt::Outcome::kTimeout) break;
     if (outcome == Attempt::Outcome::kResponse) {
       failures_ = 0;
+      has_new_token_ = false;
       return last_error_ = OkStatus();
     }
     RETURN_IF_ERROR(OnBroken());
   }
   return absl::DeadlineExceededError(
       StrCat("the wait timed out", last_error_.ok() ? "" : "; the last error was: ", last_error_.message()));
+}
+
+Status ResumingStream::Connect(SteadyTime until, const std::stop_token& stop) {
+  if (!core_.options().user.empty() && core_.Token() == nullptr) {
+    // Any request logs in first.
+    const Duration left = std::min<Duration>(until - std::chrono::steady_clock::now(), core_.options().timeout);
+    const CallStatus status = client_.GetAuth({.timeout = left, .stop = stop}).status();
+    if (core_.Token() == nullptr) {
+      last_error_ = status;
+      retry_at_ = std::chrono::steady_clock::now() + core_.options().backoff.base;
+      return status.is_transient() ? OkStatus() : last_error_;
+    }
+  }
+  token_ = core_.Token();
+  attempt_ = std::make_unique<Attempt>(core_.StubsOf(endpoint_)->channel, path_, make_request_(), token_);
+  return OkStatus();
 }
 
 Status ResumingStream::OnBroken() {
@@ -128,6 +148,11 @@ Status ResumingStream::OnBroken() {
   endpoint_ = (endpoint_ + 1) % options.endpoints.size();
   const auto rounds = static_cast<int>(++failures_ / options.endpoints.size());
   retry_at_ = std::chrono::steady_clock::now() + Backoff(options.backoff, rounds + 1, jitter_);
+  if (error.code == absl::StatusCode::kUnauthenticated && !options.user.empty() &&
+      !std::exchange(has_new_token_, true)) {
+    core_.DropToken(token_);
+    return OkStatus();
+  }
   // During an upgrade, another node may know the method.
   const bool may_retry = error.is_transient || (error.code == absl::StatusCode::kUnimplemented && rounds == 0);
   return may_retry ? OkStatus() : last_error_;

@@ -35,15 +35,20 @@ class ResumingStream {
  private:
   class Attempt;
 
+  // Starts a call, unless the client fails to log in. Returns the error if another attempt cannot help.
+  Status Connect(SteadyTime until, const std::stop_token& stop);
   // Returns the error if another attempt cannot help.
   Status OnBroken();
 
+  Client& client_;
   ClientCore& core_;
   const std::string path_;
   const std::function<std::string()> make_request_;
   Jitter jitter_;
   size_t endpoint_;
   size_t failures_ = 0;
+  std::shared_ptr<const std::string> token_;  // of the latest call
+  bool has_new_token_ = false;                // No response has arrived since a token was rejected.
   SteadyTime retry_at_;
   Status last_error_;
   std::unique_ptr<Attempt> attempt_;

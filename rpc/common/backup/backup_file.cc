@@ -83,10 +83,11 @@ StatusOr<std::unique_ptr<BackupFileReader>> BackupFileReader::Open(const std::st
   }
   std::string magic(BackupFraming::kMagic.size(), '\0');
   reader->in_->read(magic.data(), static_cast<std::streamsize>(magic.size()));
-  if (magic != BackupFraming::kMagic && magic != BackupFraming::kMagicWithLeases) {
+  if (magic != BackupFraming::kMagic && magic != BackupFraming::kMagicWithLeases &&
+      magic != BackupFraming::kMagicWithUsers) {
     return absl::FailedPreconditionError(StrCat(path,
                                                 ": this is no backup that this version reads; `decree backup` writes "
-                                                "them. To copy from etcd, use `etcdctl make-mirror`"));
+                                                "them. To copy from etcd, use `decree mirror`"));
   }
   reader->bytes_ = magic.size();
   ASSIGN_OR_RETURN(v1::BackupBlock first, reader->ReadBlock());

@@ -20,7 +20,9 @@ class BackupFraming {
   // What the file begins with.
   static constexpr std::string_view kMagic = "DecreeB1";
   static constexpr std::string_view kMagicWithLeases = "DecreeB2";
+  static constexpr std::string_view kMagicWithUsers = "DecreeB3";
   static std::string_view MagicOf(const v1::BackupHead& head) {
+    if (!head.auth().empty()) return kMagicWithUsers;
     return head.leases().empty() ? kMagic : kMagicWithLeases;
   }
   // The zeros that follow a file of this size in etcd's Snapshot call, before its SHA-256.

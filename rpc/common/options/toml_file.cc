@@ -1,14 +1,15 @@
 #include "rpc/common/options/toml_file.h"
 
 #include <algorithm>
-#include <filesystem>
-#include <fstream>
 #include <iterator>
 #include <sstream>
 #include <utility>
 
 #define TOML_EXCEPTIONS 0
 #include <toml++/toml.h>
+
+#include "absl/strings/str_replace.h"
+#include "rpc/common/text/text_reader.h"
 
 namespace decree::rpc {
 namespace {
@@ -58,8 +59,6 @@ class StringPlaces {
 // toml++ 3.3 has undefined behaviour when it meets non-ASCII letters outside of strings and comments. So it must be
 // certain where strings begin and end, and multi-line strings are refused.
 Status CheckCharacters(const std::string& path, std::string_view text) {
-  constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
-  if (text.substr(0, kByteOrderMark.size()) == kByteOrderMark) text.remove_prefix(kByteOrderMark.size());
   uint32_t line = 1;
   StringPlaces places;
   for (size_t i = 0; i < text.size(); ++i) {
@@ -122,17 +121,14 @@ constexpr size_t kBytesMax = 1 << 20;
 }  // namespace
 
 StatusOr<std::vector<TomlSetting>> ReadTomlFile(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  std::error_code unknown;
-  if (!file.is_open() || std::filesystem::is_directory(path, unknown)) {
-    return absl::NotFoundError(StrCat(path, ": cannot be read; it should be a file of options"));
-  }
-  std::string text(kBytesMax + 1, '\0');
-  file.read(text.data(), static_cast<std::streamsize>(text.size()));
-  text.resize(static_cast<size_t>(file.gcount()));
-  if (text.size() > kBytesMax) {
+  const StatusOr<std::string> read = ReadTextFile(path, kBytesMax);
+  if (absl::IsOutOfRange(read.status())) {
     return absl::InvalidArgumentError(StrCat(path, ": is too large for a file of options"));
   }
+  if (absl::IsInvalidArgument(read.status()))
+    return absl::InvalidArgumentError(StrCat(path, ": ", read.status().message()));
+  if (!read.ok()) return absl::NotFoundError(StrCat(path, ": cannot be read; it should be a file of options"));
+  const std::string text = absl::StrReplaceAll(*read, {{"\r\n", "\n"}, {"\r", "\n"}});
   RETURN_IF_ERROR(CheckCharacters(path, text));
   const toml::parse_result parsed = toml::parse(text, path);
   if (!parsed) {

@@ -1,5 +1,5 @@
 #pragma once
-// The client library: keys and values on a Decree cluster. watcher.h, mirror.h, lease.h and lock.h build on it.
+// The client library: keys and values on a Decree cluster. The other headers build watches, locks and recipes on it.
 //
 //   auto client = decree::Client::Create({.endpoints = {"10.0.0.1:7001", "10.0.0.2:7001"}});
 //   if (!client.ok()) ...
@@ -150,6 +150,9 @@ class Client {
   Result<v1::ChangeMembersResponse> ChangeMembers(v1::ChangeMembersRequest request, const CallOptions& options = {});
   // Ends all alarms, and tells which. One whose cause is still there comes back.
   Result<v1::ClearAlarmsResponse> ClearAlarms(const CallOptions& options = {});
+  // Users and roles; auth.proto has the actions. A change that may have happened is not sent again.
+  Result<v1::GetAuthResponse> GetAuth(const CallOptions& options = {});
+  Result<v1::ChangeAuthResponse> ChangeAuth(v1::ChangeAuthRequest request, const CallOptions& options = {});
   // These ask one node, without retries. `endpoint` is an index into `ClientOptions::endpoints`.
   Result<v1::NodeStatusResponse> NodeStatus(size_t endpoint, const CallOptions& options = {});
   Future<v1::NodeStatusResponse> AsyncNodeStatus(size_t endpoint, const CallOptions& options = {});

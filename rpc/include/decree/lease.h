@@ -19,6 +19,10 @@
 
 namespace decree {
 
+namespace rpc {
+class LeasedWait;
+}
+
 class Lease {
  public:
   static Result<std::unique_ptr<Lease>> Grant(Client& client, std::chrono::milliseconds ttl,
@@ -49,6 +53,7 @@ class Lease {
 
  private:
   friend class Lock;
+  friend class rpc::LeasedWait;
 
   Lease(Client& client, uint64_t id, std::chrono::milliseconds ttl, std::chrono::nanoseconds renewed_at);
 

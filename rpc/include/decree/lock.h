@@ -30,12 +30,16 @@ class Lock {
   // Returns null if the lock is taken.
   static Result<std::unique_ptr<Lock>> TryAcquire(Lease& lease, const std::string& name, const std::string& value = "",
                                                   CallOptions options = {});
+  // The read side of a read/write lock, whose write side is `Acquire`. Readers share the lock, and all wait in one
+  // queue. Fails with kDeadlineExceeded after the time limit of `options`, which may be zero.
+  static Result<std::unique_ptr<Lock>> AcquireShared(Lease& lease, const std::string& name,
+                                                     const CallOptions& options = {});
   // Releases the lock, unless its lease is lost. Call `Release` to see errors.
   ~Lock();
   Lock(const Lock&) = delete;
   Lock& operator=(const Lock&) = delete;
 
-  // Higher than that of every earlier holder.
+  // Higher than that of every holder that was ahead in the queue.
   uint64_t token() const { return guard_.create_revision(); }
   // A write with this guard is rejected with REASON_GUARD once the lock is lost.
   const v1::Guard& guard() const { return guard_; }
@@ -46,6 +50,8 @@ class Lock {
   CallStatus Release(const CallOptions& options = {});
 
  private:
+  friend class rpc::LeasedWait;
+
   Lock(const Lease& lease, const v1::AcquireResponse& held, std::shared_ptr<void> claim);
   static Result<std::unique_ptr<Lock>> Request(Lease& lease, const std::string& name, const std::string& value,
                                                bool waits, const CallOptions& options);

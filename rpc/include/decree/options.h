@@ -89,6 +89,10 @@ struct ClientOptions {
 
   // Clear text unless it names a CA.
   TlsOptions tls{};
+  // The client logs in with these, and again whenever its token ends. While authentication is off they have no effect.
+  // Without them, the user is the common name of the client certificate.
+  std::string user{};
+  std::string password{};
 
   // kInvalidArgument, with the option and what is allowed.
   CallStatus Validate() const;

@@ -6,6 +6,7 @@
 
 #include "decree/result.h"
 #include "decree/v1/admin.pb.h"
+#include "decree/v1/auth.pb.h"
 #include "decree/v1/coordination.pb.h"
 #include "decree/v1/kv.pb.h"
 
@@ -37,6 +38,9 @@ v1::CompactResponse Answer(const v1::CompactRequest&);
 v1::TransferLeadershipResponse Answer(const v1::TransferLeadershipRequest&);
 v1::ChangeMembersResponse Answer(const v1::ChangeMembersRequest&);
 v1::ClearAlarmsResponse Answer(const v1::ClearAlarmsRequest&);
+v1::JumpRevisionResponse Answer(const v1::JumpRevisionRequest&);
+v1::GetAuthResponse Answer(const v1::GetAuthRequest&);
+v1::ChangeAuthResponse Answer(const v1::ChangeAuthRequest&);
 
 }  // namespace internal
 

@@ -73,6 +73,8 @@ class Subject {
   v1::Compare IsMissing() const;
   // Values are ordered as bytes, not as numbers.
   Property<std::string> value() const;
+  // The value as a counter. A missing key counts as 0, and no condition holds for a value that is not a number.
+  Property<int64_t> number() const;
   Property<uint64_t> version() const;
   Property<uint64_t> create_revision() const;
   Property<uint64_t> mod_revision() const;

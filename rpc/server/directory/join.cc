@@ -10,6 +10,7 @@
 #include "decree/client.h"
 #include "paxos/base/status.h"
 #include "paxos/base/time.h"
+#include "rpc/common/options/password_input.h"
 #include "rpc/server/directory/data_directory.h"
 
 namespace decree::rpc {
@@ -45,10 +46,7 @@ StatusOr<uint64_t> DrawIncarnation(const std::string& data, paxos::FileSystem& f
 
 StatusOr<v1::ChangeMembersResponse> AskForPlace(const ServerOptions& server, const JoinOptions& join,
                                                 uint64_t incarnation) {
-  ASSIGN_OR_RETURN(
-      const std::unique_ptr<Client> client,
-      Client::Create(
-          {.endpoints = join.endpoints, .timeout = kPatience, .sessions = false, .tls = server.command_tls}));
+  ASSIGN_OR_RETURN(const std::unique_ptr<Client> client, ConnectAsOperator(server, join.endpoints));
   v1::ChangeMembersRequest request;
   v1::ChangeMembersRequest::Add& add = *request.mutable_add();
   add.set_incarnation(incarnation);
@@ -89,6 +87,17 @@ Status CheckAddresses(const paxos::LogIdentity& identity, const JoinOptions& joi
 }
 
 }  // namespace
+
+StatusOr<std::unique_ptr<Client>> ConnectAsOperator(const ServerOptions& server,
+                                                    const std::vector<std::string>& endpoints) {
+  ClientOptions options{
+      .endpoints = endpoints, .timeout = kPatience, .sessions = false, .tls = server.command_tls, .user = server.user};
+  if (!server.user.empty()) {
+    ASSIGN_OR_RETURN(options.password, ReadPassword({"--password-file", server.password_file, "DECREED_PASSWORD",
+                                                     StrCat("Password of ", server.user, ": ")}));
+  }
+  return Client::Create(std::move(options));
+}
 
 StatusOr<std::string> JoinCluster(const ServerOptions& server, const JoinOptions& join, paxos::FileSystem& files) {
   const std::string& data = server.data;

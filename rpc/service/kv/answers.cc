@@ -7,6 +7,7 @@
 
 #include "kv/error_reason.h"
 #include "kv/result.h"
+#include "rpc/service/auth/auth_errors.h"
 
 namespace decree::rpc {
 namespace {
@@ -311,6 +312,7 @@ Failure NoRoomForRead() { return Overloaded(kNoRoomForAnswer, kNotServed); }
 
 Failure RefusalOf(const v1::CommandResult& result) {
   if (std::optional<Failure> failure = LeaseRefusalOf(result)) return *std::move(failure);
+  if (std::optional<Failure> failure = AuthRefusalOf(result.refusal())) return *std::move(failure);
   using Detail = v1::ErrorDetail;
   switch (result.refusal()) {
     case v1::CommandResult::REFUSAL_GUARD:

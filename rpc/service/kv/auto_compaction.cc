@@ -38,6 +38,7 @@ void AutoCompaction::Look() {
   if (oldest <= machine_.state().oldest) return;
   v1::Command command;
   command.mutable_compact()->set_revision(oldest);
+  if (machine_.auth()->is_enabled()) command.mutable_principal()->set_is_system(true);
   // If it comes to nothing, the next look proposes it again.
   node_.Propose(
       command.SerializeAsString(), now + kLookEvery, [](const paxos::ProposalEnd&) {}, paxos::Room::kToFree);

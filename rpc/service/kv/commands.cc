@@ -106,11 +106,14 @@ uint32_t LevelOfOperation(const v1::Command& command) {
     case v1::Command::kRange:
       return level(paxos::kTransactionsLevel, command.range().with_total());
     case v1::Command::kTxn:
+      if (std::ranges::any_of(command.txn().compares(), &v1::Comparison::has_number)) return paxos::kUsersLevel;
       return level(paxos::kTransactionsLevel, std::ranges::any_of(command.txn().compares(), [&](const auto& compare) {
                      return is_large(compare.value());
                    }));
     case v1::Command::kJump:
-      return paxos::kRevisionJumpLevel;
+      return command.jump().revision_min() != 0 ? paxos::kUsersLevel : paxos::kRevisionJumpLevel;
+    case v1::Command::kAuth:
+      return paxos::kUsersLevel;
     case v1::Command::kGrantLease:
     case v1::Command::kRevokeLease:
     case v1::Command::kRenewLeases:
@@ -278,6 +281,7 @@ v1::Command MakeCommand(v1::OutcomeRequest& request) {
 }
 
 uint32_t LevelOf(const v1::Command& command) {
+  if (command.has_principal()) return paxos::kUsersLevel;
   uint32_t level = std::max(LevelOfOperation(command), command.has_guard() ? paxos::kGuardsLevel : 0);
   kv::VisitParts(
       command.txn(), [](const v1::Comparison&) {},
@@ -298,7 +302,8 @@ Status Check(const v1::Command& command) {
       if (command.session() == 0) return OkStatus();
       return absl::InvalidArgumentError("a compaction belongs to no session; leave it out");
     case v1::Command::kJump:
-      return absl::InvalidArgumentError("only the leader itself proposes a revision jump");
+      if (command.jump().revision_min() != 0) return kv::CheckCommand(command);
+      return absl::InvalidArgumentError("a revision jump needs revision_min");
     case v1::Command::kExpireLeases:
       return absl::InvalidArgumentError("only the leader itself expires leases");
     case v1::Command::kCloseSession:

@@ -7,6 +7,7 @@
 #include "kv/command.h"
 #include "kv/result.h"
 #include "kv/transaction_shape.h"
+#include "paxos/base/planted_bug.h"
 #include "paxos/base/rare_case.h"
 #include "rpc/limits/caller_address.h"
 #include "rpc/service/kv/answers.h"
@@ -29,6 +30,14 @@ bool MayForward(const Request& request) {
 }
 bool MayForward(const v1::TxnRequest& request) { return !request.header().no_forwarding(); }
 
+template <typename AnyCall>
+auto ReadRightsOf(AnyCall& call) {
+  return [&call](const kv::Rights& rights) { return CheckRead(rights, call.request()); };
+}
+
+template <typename Response>
+constexpr bool kIsOutcome = std::is_same_v<Response, v1::OutcomeResponse>;
+
 }  // namespace
 
 KvService::KvService(Scheduler& loop, paxos::Node& node, kv::StateMachine& machine, Forwarder& forwarder,
@@ -44,7 +53,8 @@ KvService::KvService(Scheduler& loop, paxos::Node& node, kv::StateMachine& machi
       room_(loop, node.hand_over_max()),
       writer_(loop, node, machine, leadership_, room_, forwarder, resources.queue_delay),
       reader_(loop, node, machine, leadership_, room_),
-      scans_(loop, machine, leadership_, resources.scans) {}
+      access_(machine, leadership_, reader_, resources.lookups),
+      scans_(loop, machine, leadership_, access_, resources.scans) {}
 
 // ---- Life ----
 
@@ -145,22 +155,38 @@ void KvService::OpenSession(const CallPtr<v1::OpenSessionRequest, v1::OpenSessio
 
 template <typename Request, typename Response>
 void KvService::ServeWrite(const CallPtr<Request, Response>& call, v1::Command command) {
+  Write(call, std::move(command), call->request().header().no_forwarding(),
+        [this, call](WriteEnd& end) { AnswerWrite(call, end); });
+}
+
+void KvService::Write(const AnyCallPtr& call, v1::Command command, bool no_forwarding, Writer::OnEnd done) {
   const std::optional<Duration> time_left = LetIn(*call, Check(command));
   if (!time_left.has_value()) return;
   const std::optional<Duration> wait_in_stream = call->WaitInStream();
-  const WriteOptions options{.no_forwarding = call->request().header().no_forwarding(),
-                             .time_left = *time_left,
-                             .waited = wait_in_stream.value_or(Duration::zero()),
-                             .origin = call->origin(),
-                             .is_single = !wait_in_stream.has_value(),
-                             .requester = call.get()};
-  writer_.Start(command, call->caller(), options, [this, call](WriteEnd& end) { AnswerWrite(call, end); });
+  WriteOptions options{.no_forwarding = no_forwarding,
+                       .time_left = *time_left,
+                       .waited = wait_in_stream.value_or(Duration::zero()),
+                       .origin = call->origin(),
+                       .is_single = !wait_in_stream.has_value(),
+                       .requester = call.get()};
+  if (!access_.is_enabled()) return writer_.Start(command, call->caller(), options, std::move(done));
+  const auto write = std::make_shared<v1::Command>(std::move(command));
+  access_.RequireWrite(call, write, [this, call, write, options, done, began = loop_.RoughlyNow()]() mutable {
+    options.time_left -= loop_.RoughlyNow() - began;
+    writer_.Start(*write, call->caller(), options, std::move(done));
+  });
 }
 
 template <typename Request, typename Response>
 void KvService::AnswerWrite(const CallPtr<Request, Response>& call, const WriteEnd& end) {
   call->trace().dispatched = end.dispatched;
-  if (end.failure.has_value()) return call->Fail(*end.failure);
+  if (end.failure.has_value()) {
+    // The write went into the log without its credentials, because this node did not know yet that they are needed.
+    const bool is_behind = end.failure->detail.reason() == v1::ErrorDetail::REASON_NO_CREDENTIALS &&
+                           !(call->Identity().user.empty() && call->Identity().token.empty());
+    return call->Fail(is_behind ? AskAnother("authentication has just been enabled; try again", kNotCarriedOut)
+                                : *end.failure);
+  }
   acknowledged_ = std::max(acknowledged_, end.result.revision());
   FillHeader(end.node, {leadership_.ClusterTag(), end.result.revision()}, end.result.store_epoch(),
              *call->response().mutable_header());
@@ -187,6 +213,8 @@ void KvService::TellWhenRoom(const CallPtr<Request, Response>& call, const v1::C
         if (has_room && HasRecords(result) && !machine_.RecordsFromMemory(result, records)) {
           return BringRecords(call, result);
         }
+        const auto may_see = kIsOutcome<Response> ? RecordFilterOf(*call) : nullptr;
+        if (may_see != nullptr && records.has_value() && !may_see(*records)) records.reset();
         TellRecords(result, std::move(records), call->response());
         call->Finish();
       });
@@ -198,9 +226,24 @@ void KvService::BringRecords(const CallPtr<Request, Response>& call, const v1::C
   Budget::Piece room = call->taker().Charge(kv::RecordBytesOf(result));
   room.Excuse();  // The client can take nothing before they are read.
   call->Hold(std::move(room));
-  lookups_.Run([view = machine_.view(), result,
-                &response = call->response()] { TellRecords(result, view->RecordsOf(result), response); },
-               [call] { call->Finish(); });
+  lookups_.Run(
+      [view = machine_.view(), result, may_see = kIsOutcome<Response> ? RecordFilterOf(*call) : nullptr,
+       &response = call->response()] {
+        std::optional<kv::Records> records = view->RecordsOf(result);
+        if (may_see != nullptr && records.has_value() && !may_see(*records)) records.reset();
+        TellRecords(result, std::move(records), response);
+      },
+      [call] { call->Finish(); });
+}
+
+std::function<bool(const kv::Records&)> KvService::RecordFilterOf(const Requester& caller) {
+  if (!access_.is_enabled()) return nullptr;
+  return [table = machine_.auth(), principal = access_.PrincipalOf(caller.Identity())](const kv::Records& records) {
+    const kv::Rights rights(*table, principal);
+    return std::ranges::all_of(records, [&](const v1::KeyValue& record) {
+      return rights.CheckKey(kv::Right::kRead, record.key()) == kv::Denial::kNone;
+    });
+  };
 }
 
 bool KvService::HasRecords(const v1::CommandResult& result) const {
@@ -240,14 +283,16 @@ void KvService::WhenFresh(const ReadRequest& read, const CallPtr<Request, Respon
   });
 }
 
-template <typename Request, typename Response, typename AnswerIt>
-void KvService::ServeRead(const CallPtr<Request, Response>& call, const Status& check, AnswerIt answer) {
+template <typename Request, typename Response, typename CheckRights, typename AnswerIt>
+void KvService::ServeRead(const CallPtr<Request, Response>& call, const Status& check, CheckRights check_rights,
+                          AnswerIt answer) {
   const Request& request = call->request();
   call->trace().read = v1::ReadMode_IsValid(request.read()) ? request.read() : v1::READ_MODE_LINEARIZABLE;
   const std::optional<Duration> time_left = LetIn(*call, check);
   if (!time_left.has_value()) return;
-  WhenFresh(ReadRequest::Of(request.read(), request.freshness(), MayForward(request), *time_left), call,
-            std::move(answer));
+  const ReadRequest read = ReadRequest::Of(request.read(), request.freshness(), MayForward(request), *time_left);
+  if (!access_.FindDenial(*call, check_rights).has_value()) return WhenFresh(read, call, std::move(answer));
+  access_.RequireCurrent(call, check_rights, [this, read, call, answer] { WhenFresh(read, call, answer); });
 }
 
 void KvService::WhenLinearizable(const AnyCallPtr& call, std::function<void()> read) {
@@ -265,7 +310,7 @@ void KvService::FillOwnHeader(v1::ResponseHeader& header) const {
 }
 
 void KvService::Serve(CallPtr<v1::GetRequest, v1::GetResponse> call) {
-  ServeRead(call, Check(call->request()), [this, call](const Assurance& assurance) {
+  ServeRead(call, Check(call->request()), ReadRightsOf(*call), [this, call](const Assurance& assurance) {
     assurance.Tell(call->response());
     AnswerGet(call);
   });
@@ -278,6 +323,8 @@ void KvService::AnswerGet(const CallPtr<v1::GetRequest, v1::GetResponse>& call, 
         if (!has_room) return call->Fail(NoRoomForRead());
         // Meanwhile the state may have been given up.
         if (!leadership_.MayServe()) return call->Fail(leadership_.NoMember());
+        const std::optional<Failure> denial = access_.FindDenial(*call, ReadRightsOf(*call));
+        if (denial.has_value() && !IsPlanted(PlantedBug::kReadRightsCheckedEarly)) return call->Fail(*denial);
         const std::string& key = call->request().key();
         std::optional<kv::KeyRecord> record;
         if (was_brought) {
@@ -309,11 +356,13 @@ void KvService::Serve(RangeCall call, Scans::SendPart send_part) {
   ServeRead(
       call,
       has_total ? absl::InvalidArgumentError("with_total is for transactions; use count_only") : Check(call->request()),
+      ReadRightsOf(*call),
       [this, call, send_part](const Assurance& assurance) { scans_.Answer(call, assurance, send_part); });
 }
 
 void KvService::Serve(HistoryCall call) {
-  ServeRead(call, Check(call->request()), [this, call](const Assurance& assurance) { scans_.Answer(call, assurance); });
+  ServeRead(call, Check(call->request()), ReadRightsOf(*call),
+            [this, call](const Assurance& assurance) { scans_.Answer(call, assurance); });
 }
 
 void KvService::Serve(TxnCall call) {
@@ -324,8 +373,9 @@ void KvService::Serve(TxnCall call) {
   call->Weigh(ExtraBytesOf(command.txn()));
   if (!kv::IsReadOnly(command.txn())) return ServeWrite(call, std::move(command));
   const auto read = std::make_shared<v1::Command>(std::move(command));
-  ServeRead(call, kv::CheckCommand(*read),
-            [this, call, read](const Assurance& assurance) { scans_.Answer(call, assurance, std::move(*read)); });
+  ServeRead(
+      call, kv::CheckCommand(*read), [read](const kv::Rights& rights) { return rights.CheckCommand(*read); },
+      [this, call, read](const Assurance& assurance) { scans_.Answer(call, assurance, std::move(*read)); });
 }
 
 void KvService::Serve(OutcomeCall call) {
@@ -340,8 +390,10 @@ void KvService::Serve(OutcomeCall call) {
 void KvService::AnswerOutcome(const OutcomeCall& call) {
   const v1::RequestHeader& header = call->request().header();
   v1::CommandResult result;
+  if (const std::optional<Failure> denial = access_.FindDenial(*call, NeedsUser())) return call->Fail(*denial);
   const kv::RequestFate fate = machine_.FateOf(header.session(), header.number(), result);
-  if (fate == kv::RequestFate::kUnknownSession) {
+  if (fate == kv::RequestFate::kUnknownSession ||
+      machine_.HidesSession(access_.RightsOf(call->Identity()), header.session())) {
     Failure failure = OutcomeUnknown(StatusCode::kNotFound,
                                      "the session has expired or was closed; what became of its requests is not known "
                                      "any more");

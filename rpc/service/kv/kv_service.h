@@ -18,6 +18,7 @@
 #include "rpc/limits/admission.h"
 #include "rpc/loop/executor.h"
 #include "rpc/loop/scheduler.h"
+#include "rpc/service/auth/access_control.h"
 #include "rpc/service/call.h"
 #include "rpc/service/forwarded_call.h"
 #include "rpc/service/forwarder.h"
@@ -74,6 +75,11 @@ class KvService {
   bool IsReady() const;
   // ---- For the services on top of this one ----
 
+  // Admits a request and returns the time that it has left, or rejects it and returns nothing. `check` is the result of
+  // validating the request.
+  std::optional<Duration> Admit(CallBase& call, const Status& check) { return LetIn(call, check); }
+  // Admits, authorizes and executes a write. Fails the call, instead of calling `done`, if the write does not start.
+  void Write(const AnyCallPtr& call, v1::Command command, bool no_forwarding, Writer::OnEnd done);
   // Admits the call, and runs `read` once the local state has every acknowledged write. Otherwise it fails the call.
   void WhenLinearizable(const AnyCallPtr& call, std::function<void()> read);
   // For an answer from this node's state as it is now.
@@ -82,6 +88,7 @@ class KvService {
   uint64_t NewestRevision() const { return std::max(machine_.state().revision, acknowledged_); }
   const Leadership& leadership() const { return leadership_; }
   Writer& writer() { return writer_; }
+  AccessControl& access() { return access_; }
 
   uint64_t stale_reads() const { return reader_.stale_reads(); }
   v1::WriteCounts write_counts() const { return writer_.Counts(); }
@@ -99,8 +106,10 @@ class KvService {
   template <typename Request, typename Response, typename AnswerIt>
   void WhenFresh(const ReadRequest& read, const CallPtr<Request, Response>& call, AnswerIt answer);
   // Lets a request in that names its read mode, and does the same. `check` is the result of validating it.
-  template <typename Request, typename Response, typename AnswerIt>
-  void ServeRead(const CallPtr<Request, Response>& call, const Status& check, AnswerIt answer);
+  // `answer` must check the rights again when it reads.
+  template <typename Request, typename Response, typename CheckRights, typename AnswerIt>
+  void ServeRead(const CallPtr<Request, Response>& call, const Status& check, CheckRights check_rights,
+                 AnswerIt answer);
   template <typename Request, typename Response>
   void AnswerWrite(const CallPtr<Request, Response>& call, const WriteEnd& end);
   // `was_brought`: the record was read into memory for this call.
@@ -108,6 +117,8 @@ class KvService {
   void BringForGet(const CallPtr<v1::GetRequest, v1::GetResponse>& call);
   void FillGet(std::optional<kv::KeyRecord> record, Call<v1::GetRequest, v1::GetResponse>& call);
   void AnswerOutcome(const OutcomeCall& call);
+  // Null, or a test of whether the caller may still see these records.
+  std::function<bool(const kv::Records&)> RecordFilterOf(const Requester& caller);
   // Ends a call whose response is complete, except for the records that `result` tells. Another node may have carried
   // the write out, so this waits until they are here, and then until there is room for them.
   template <typename Request, typename Response>
@@ -140,6 +151,7 @@ class KvService {
   WaitingRoom room_;
   Writer writer_;
   Reader reader_;
+  AccessControl access_;
   Scans scans_;
   uint64_t leadership_changes_ = 0;
   uint64_t acknowledged_ = 0;

@@ -52,6 +52,7 @@ class Scans::Scan : public std::enable_shared_from_this<Scan<Request, Response>>
  protected:
   // Fills in the response, but for its header. It runs beside the loop.
   virtual std::optional<Failure> Read(const kv::View& view) = 0;
+  virtual kv::Denial CheckRights(const kv::Rights& rights) const = 0;
   virtual void OnPage() { call_->Finish(); }
   // Of the next page.
   virtual size_t Weight() const { return kPageWeight; }
@@ -104,6 +105,8 @@ class Scans::Scan : public std::enable_shared_from_this<Scan<Request, Response>>
     }
     // Meanwhile the state may have been given up, or found to be wrong.
     if (!scans_.leadership_.MayServe()) return scans_.leadership_.NoMember();
+    const auto check = [this](const kv::Rights& rights) { return CheckRights(rights); };
+    if (std::optional<Failure> denial = scans_.access_.FindDenial(*call_, check)) return denial;
     const uint64_t newest = scans_.machine_.state().revision;
     if (AskedRevision() > newest && IsLocal(assurance_.mode)) {
       return NotExecuted(absl::StatusCode::kUnavailable,
@@ -141,6 +144,7 @@ class Scans::RangeScan final : public Scan<v1::RangeRequest, v1::RangeResponse> 
 
  private:
   size_t Weight() const override { return may_be_short_ ? 1 : kPageWeight; }
+  kv::Denial CheckRights(const kv::Rights& rights) const override { return CheckRead(rights, call_->request()); }
 
   std::optional<Failure> Read(const kv::View& view) override {
     if (!may_be_short_) return ReadPage(view, *call_);
@@ -186,6 +190,7 @@ class Scans::HistoryScan final : public Scan<v1::HistoryRequest, v1::HistoryResp
   using Scan::Scan;
 
  private:
+  kv::Denial CheckRights(const kv::Rights& rights) const override { return CheckRead(rights, call_->request()); }
   std::optional<Failure> Read(const kv::View& view) override { return ReadPage(view, *call_); }
 };
 
@@ -195,6 +200,8 @@ class Scans::TxnScan final : public Scan<v1::TxnRequest, v1::TxnResponse> {
       : Scan(scans, std::move(call), assurance), command_(std::move(command)) {}
 
  private:
+  kv::Denial CheckRights(const kv::Rights& rights) const override { return rights.CheckCommand(command_); }
+
   std::optional<Failure> Read(const kv::View& view) override {
     const v1::CommandResult result = kv::ReadTransaction(view, std::move(command_));
     if (result.refusal() != v1::CommandResult::REFUSAL_NONE) return RefusalOf(result);

@@ -18,6 +18,7 @@
 #include "rpc/limits/fair_line.h"
 #include "rpc/loop/executor.h"
 #include "rpc/loop/scheduler.h"
+#include "rpc/service/auth/access_control.h"
 #include "rpc/service/call.h"
 #include "rpc/service/kv/leadership.h"
 #include "rpc/service/kv/reader.h"
@@ -34,10 +35,14 @@ class Scans {
   using SendPart = std::function<void(std::function<void()> then)>;
 
   // All references must outlive this object.
-  Scans(Scheduler& loop, kv::StateMachine& machine, const Leadership& leadership, Executor& thread)
-      : loop_(loop), machine_(machine), leadership_(leadership), thread_(thread), batch_timer_(loop.timers(), [this] {
-          RunBatch();
-        }) {}
+  Scans(Scheduler& loop, kv::StateMachine& machine, const Leadership& leadership, AccessControl& access,
+        Executor& thread)
+      : loop_(loop),
+        machine_(machine),
+        leadership_(leadership),
+        access_(access),
+        thread_(thread),
+        batch_timer_(loop.timers(), [this] { RunBatch(); }) {}
 
   // These answer a call for which the state may be read. A range gets one page, or all if there is `send_part`.
   void Answer(RangeCall call, const Assurance& assurance, SendPart send_part);
@@ -68,6 +73,7 @@ class Scans {
   Scheduler& loop_;
   kv::StateMachine& machine_;
   const Leadership& leadership_;
+  AccessControl& access_;
   Executor& thread_;
   FairLine line_{kBatchesAtOnce * kPageWeight};
   std::vector<Job> batch_;

@@ -69,6 +69,7 @@ void MoveCompare(v1::Compare& compare, v1::Comparison& comparison) {
   if (compare.has_mod_revision()) comparison.set_mod_revision(compare.mod_revision());
   if (compare.has_lease()) comparison.set_lease(compare.lease());
   if (compare.has_exists()) comparison.set_exists(compare.exists());
+  if (compare.has_number()) comparison.set_number(compare.number());
 }
 
 void MoveRange(v1::RangeRequest& request, v1::RangeOperation& range) {

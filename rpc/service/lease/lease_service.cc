@@ -25,19 +25,34 @@ void LeaseService::Describe(uint64_t lease, const kv::LeaseRecord& record, v1::L
   info.set_key_count(record.keys);
 }
 
-void LeaseService::WhenReadable(const AnyCallPtr& call, Budget::Size size, const std::function<void()>& read) {
-  kv_.WhenLinearizable(call, [this, call, size, read] {
+void LeaseService::Serve(const RenewCall& call) {
+  if (!kv_.access().is_enabled()) return renewals_.Serve(call);
+  const auto& leases = call->request().leases();
+  kv_.access().RequireLeases(call, kv::Right::kWrite, {leases.begin(), leases.end()},
+                             [this, call] { renewals_.Serve(call); });
+}
+
+void LeaseService::WhenReadable(const AnyCallPtr& call, Budget::Size size, const RightsCheck& check,
+                                const std::function<void()>& read) {
+  kv_.WhenLinearizable(call, [this, call, size, check, read] {
     call->taker().WhenRoom(
         call->answer_by(), [size] { return size; },
-        [this, call, read](bool has_capacity) {
+        [this, call, check, read](bool has_capacity) {
           if (!has_capacity) return call->Fail(NoRoomForRead());
-          kv_.leadership().MayServe() ? read() : call->Fail(kv_.leadership().NoMember());
+          if (!kv_.leadership().MayServe()) return call->Fail(kv_.leadership().NoMember());
+          const std::optional<Failure> denial = kv_.access().FindDenial(*call, check);
+          denial.has_value() ? call->Fail(*denial) : read();
         });
   });
 }
 
+void LeaseService::WhenListable(const AnyCallPtr& call, const std::function<void()>& list) {
+  WhenReadable(call, Budget::Size::kLarge, NeedsRead({}), list);
+}
+
 void LeaseService::Serve(const CallPtr<v1::GetLeaseRequest, v1::GetLeaseResponse>& call) {
-  WhenReadable(call, call->request().with_keys() ? Budget::Size::kLarge : Budget::Size::kSmall, [this, call] {
+  const Budget::Size size = call->request().with_keys() ? Budget::Size::kLarge : Budget::Size::kSmall;
+  WhenReadable(call, size, NeedsUser(), [this, call] {
     v1::GetLeaseResponse& response = call->response();
     kv_.FillOwnHeader(*response.mutable_header());
     const uint64_t lease = call->request().lease();
@@ -51,12 +66,24 @@ void LeaseService::Serve(const CallPtr<v1::GetLeaseRequest, v1::GetLeaseResponse
         [view = machine_.view(), lease, &response] {
           for (std::string& key : kv::StoredKeysOfLease(*view->snapshot(), lease)) response.add_keys(std::move(key));
         },
-        [call] { call->Finish(); });
+        [this, call] {
+          const auto check = [&keys = call->response().keys()](const kv::Rights& rights) {
+            for (const std::string& key : keys) {
+              if (const kv::Denial denial = rights.CheckKey(kv::Right::kRead, key); denial != kv::Denial::kNone)
+                return denial;
+            }
+            return kv::Denial::kNone;
+          };
+          const std::optional<Failure> denial = kv_.access().FindDenial(*call, check);
+          if (!denial.has_value()) return call->Finish();
+          call->response() = {};
+          call->Fail(*denial);
+        });
   });
 }
 
 void LeaseService::Serve(const CallPtr<v1::ListLeasesRequest, v1::ListLeasesResponse>& call) {
-  WhenReadable(call, Budget::Size::kLarge, [this, call] {
+  WhenListable(call, [this, call] {
     v1::ListLeasesResponse& response = call->response();
     kv_.FillOwnHeader(*response.mutable_header());
     const auto& leases = machine_.leases().by_id();

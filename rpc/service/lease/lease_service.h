@@ -26,16 +26,19 @@ class LeaseService {
 
   void Serve(CallPtr<v1::GrantLeaseRequest, v1::GrantLeaseResponse> call) { kv_.Serve(std::move(call)); }
   void Serve(CallPtr<v1::RevokeLeaseRequest, v1::RevokeLeaseResponse> call) { kv_.Serve(std::move(call)); }
-  void Serve(RenewCall call) { renewals_.Serve(std::move(call)); }
+  void Serve(const RenewCall& call);
   void Serve(const CallPtr<v1::GetLeaseRequest, v1::GetLeaseResponse>& call);
   void Serve(const CallPtr<v1::ListLeasesRequest, v1::ListLeasesResponse>& call);
 
-  // Runs `read` once the state is current and the response has memory, or fails the call.
-  void WhenReadable(const AnyCallPtr& call, Budget::Size size, const std::function<void()>& read);
+  // Runs `list` once the caller may see all leases, or fails the call.
+  void WhenListable(const AnyCallPtr& call, const std::function<void()>& list);
 
   void AfterTurn();
 
  private:
+  // Runs `read` once the state is current, the caller has the rights and the response has memory, or fails the call.
+  void WhenReadable(const AnyCallPtr& call, Budget::Size size, const RightsCheck& check,
+                    const std::function<void()>& read);
   void NoteLogTime();
   void Describe(uint64_t lease, const kv::LeaseRecord& record, v1::LeaseInfo& info);
 

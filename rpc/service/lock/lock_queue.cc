@@ -21,14 +21,14 @@ void LockQueue::Load(KvService& kv, WatchService& watches, const AnyCallPtr& cal
     if (is_closed_) return;
     for (v1::KeyValue& record : *page.mutable_kvs()) Set(std::move(record));
     if (!CheckSize(page.next().empty())) return;
-    session_ = watches.Open(client, /*needs_quorum=*/true, *this);
+    session_ = watches.Open(client, {.is_system = true}, /*needs_quorum=*/true, *this);
     const WatchSpec spec{.filter = {.range = kv::KeyRange().WithPrefix(prefix_)}, .from = page.revision() + 1};
     if (const std::optional<Failure> failure = session_->Add(0, spec)) return Abort(*failure);
     for (const auto& [key, listener] : listeners_) changed_.insert(key);
     Publish(page.revision());
   };
   kv.Serve(
-      MakeSubCall<v1::RangeResponse>(caller, std::move(request), on_page,
+      MakeSubCall<v1::RangeResponse>(SystemCallerFor(*caller), std::move(request), on_page,
                                      [self = shared_from_this()](const Failure& failure) { self->Abort(failure); }));
 }
 

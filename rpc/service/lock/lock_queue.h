@@ -32,6 +32,7 @@ class LockQueue final : public WatchSink, public std::enable_shared_from_this<Lo
   // `total_bytes` counts the memory of all queues, and must outlive `Close`.
   LockQueue(std::string prefix, size_t& total_bytes) : prefix_(std::move(prefix)), total_bytes_(total_bytes) {}
 
+  // Callers of all users share the queue, so it reads with the node's own rights.
   void Load(KvService& kv, WatchService& watches, const AnyCallPtr& caller);
   // Takes in the changes that the node has applied in this iteration of the event loop.
   void CatchUp() {

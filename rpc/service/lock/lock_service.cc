@@ -15,6 +15,8 @@ constexpr size_t kCachedLockQueuesMax = 1024;
 constexpr Duration kSweepLockQueuesEvery = Seconds(5);
 constexpr int kWithdrawalsMax = 5;
 
+RightsCheck NeedsQueueOf(const std::string& name) { return NeedsRead(kv::KeyRange().WithPrefix(name + "/")); }
+
 template <typename Operation>
 LockService::Cancel CancellerOf(const std::shared_ptr<Operation>& operation) {
   return [weak = std::weak_ptr(operation)] {
@@ -41,6 +43,20 @@ class LockService::Waiter final : public LockQueue::Listener, public std::enable
 
   void Start() {
     ++service_.waiters_;
+    const auto self = shared_from_this();
+    const AnyCallPtr check = MakeSubCall<v1::GetResponse>(caller_, v1::GetRequest(), nullptr,
+                                                          [self](const Failure& failure) { self->Fail(failure); });
+    service_.kv_.access().Require(check, NeedsQueueOf(request_.name()), [self] { self->Enqueue(); });
+  }
+
+  void Cancel() {
+    on_acquired_ = nullptr;
+    on_failure_ = nullptr;
+    OnChange();
+  }
+
+ private:
+  void Enqueue() {
     service_.Join(caller_, request_.name(), key_, shared_from_this(), queue_);
     if (failure_.has_value()) return End();
     v1::PutRequest put;
@@ -58,17 +74,11 @@ class LockService::Waiter final : public LockQueue::Listener, public std::enable
                                      [self = shared_from_this()](const Failure& failure) { self->Fail(failure); }));
   }
 
-  void Cancel() {
-    on_acquired_ = nullptr;
-    on_failure_ = nullptr;
-    OnChange();
-  }
-
- private:
   bool is_cancelled() const { return on_acquired_ == nullptr; }
 
   void OnChange() override {
     if (!is_waiting_) return;
+    if (!failure_.has_value()) failure_ = service_.kv_.access().FindDenial(*caller_, NeedsQueueOf(request_.name()));
     if (failure_.has_value()) {
       // After UNAVAILABLE the client continues at another node, and keeps its place.
       const bool keeps_place = failure_->code == absl::StatusCode::kUnavailable && !is_cancelled();
@@ -118,7 +128,8 @@ class LockService::Waiter final : public LockQueue::Listener, public std::enable
     const auto on_failure = [self = shared_from_this(), txn](const Failure& failure) {
       ++self->withdrawals_ < kWithdrawalsMax ? self->SendWithdrawal(txn) : self->Fail(failure);
     };
-    service_.kv_.Serve(MakeSubCall<v1::TxnResponse>(caller_, txn, on_response, on_failure));
+    // The user may have lost its permission since it wrote the key.
+    service_.kv_.Serve(MakeSubCall<v1::TxnResponse>(SystemCallerFor(*caller_), txn, on_response, on_failure));
   }
 
   void Fail(const Failure& failure) {
@@ -165,6 +176,7 @@ class LockService::Observer final : public LockQueue::Listener, public std::enab
 
   // A queue that is already loaded may lag, and a client that changes nodes must not go back in time.
   void Start(const AnyCallPtr& caller) {
+    caller_ = caller;
     v1::GetRequest barrier;
     barrier.set_key(name_ + "/");
     const auto on_current = [this, caller](const v1::GetResponse&) {
@@ -187,6 +199,8 @@ class LockService::Observer final : public LockQueue::Listener, public std::enab
  private:
   void OnChange() override {
     if (is_cancelled_ || !is_current_) return;
+    if (const std::optional<Failure> denial = service_.kv_.access().FindDenial(*caller_, NeedsQueueOf(name_)))
+      return OnAbort(*denial);
     v1::ObserveResponse response;
     service_.FillHeaderOf(*queue_, *response.mutable_header());
     if (const v1::KeyValue* const holder = queue_->Holder()) *response.mutable_holder() = *holder;
@@ -201,6 +215,7 @@ class LockService::Observer final : public LockQueue::Listener, public std::enab
 
   LockService& service_;
   const std::string name_;
+  AnyCallPtr caller_;
   const OnHolder on_holder_;
   const OnFailure on_failure_;
   std::shared_ptr<LockQueue> queue_;

@@ -13,7 +13,7 @@ size_t WeightOf(const kv::KeyRange& range) { return 1 + (range.first.size() + ra
 
 }  // namespace
 
-WatchService::WatchService(Scheduler& loop, paxos::Node& node, kv::StateMachine& machine, const KvService& kv,
+WatchService::WatchService(Scheduler& loop, paxos::Node& node, kv::StateMachine& machine, KvService& kv,
                            Executor& scans, const WatchLimits& limits)
     : loop_(loop),
       machine_(machine),
@@ -36,9 +36,11 @@ std::optional<Failure> WatchService::FindObstacle(bool needs_quorum) const {
   return leadership.LacksUsableStore() ? leadership.NoUsableStore("") : leadership.NoLeader("");
 }
 
-std::shared_ptr<WatchSession> WatchService::Open(std::string client, bool needs_quorum, WatchSink& sink) {
+std::shared_ptr<WatchSession> WatchService::Open(std::string client, CallerIdentity identity, bool needs_quorum,
+                                                 WatchSink& sink) {
   const uint64_t number = ++last_number_;
-  return sessions_[number] = std::make_shared<WatchSession>(*this, number, std::move(client), needs_quorum, sink);
+  return sessions_[number] =
+             std::make_shared<WatchSession>(*this, number, std::move(client), std::move(identity), needs_quorum, sink);
 }
 
 std::optional<Failure> WatchService::CheckQuota(const std::string& client) const {
@@ -74,11 +76,20 @@ void WatchService::AfterTurn() {
     return machine_.StopRecordingChanges();
   }
   Match();
+  RecheckRights();
   for (const std::shared_ptr<WatchSession>& session : std::exchange(due_, {})) {
     session->is_due_ = false;
     session->Pump();
   }
   probe_.AskIfBehind();
+}
+
+void WatchService::RecheckRights() {
+  const uint64_t revision = machine_.auth()->state().revision();
+  if (std::exchange(auth_revision_, revision) == revision || !kv_.access().is_enabled()) return;
+  for (const auto& [number, session] : sessions_) {
+    for (auto& [id, watch] : session->watches_) session->Enqueue(watch, matched_ + 1, matched_);
+  }
 }
 
 void WatchService::AbortSessions() {
@@ -127,6 +138,8 @@ std::optional<kv::EventPage> WatchService::ReadFromMemory(const Watch& watch) {
   const std::vector<kv::RevisionJump>& jumps = machine_.jumps().all();
   const uint64_t oldest = std::max(machine_.state().oldest, jumps.empty() ? 0 : jumps.back().to);
   if (watch.starts_in_past && watch.next.main < oldest) return kv::EventPage{.oldest = oldest};
+  if (watch.starts_in_past && watch.next.main == machine_.state().oldest && watch.spec.filter.with_previous)
+    return std::nullopt;
   return kv::ReadRecentEvents(machine_.RecordChanges(limits_.ring_bytes), watch.spec.filter, watch.next,
                               watch.last_match,
                               [this](kv::Revision revision) { return machine_.ChangeFromMemory(revision); });

@@ -23,13 +23,13 @@ namespace decree::rpc {
 class WatchService {
  public:
   // All references must outlive the service.
-  WatchService(Scheduler& loop, paxos::Node& node, kv::StateMachine& machine, const KvService& kv, Executor& scans,
+  WatchService(Scheduler& loop, paxos::Node& node, kv::StateMachine& machine, KvService& kv, Executor& scans,
                const WatchLimits& limits);
 
   // Why a session would be aborted now. One that `needs_quorum` does not stay at a node that is cut off.
   std::optional<Failure> FindObstacle(bool needs_quorum) const;
   // `client` is the host that the watches count against. Close the session before `sink` is destroyed.
-  std::shared_ptr<WatchSession> Open(std::string client, bool needs_quorum, WatchSink& sink);
+  std::shared_ptr<WatchSession> Open(std::string client, CallerIdentity identity, bool needs_quorum, WatchSink& sink);
 
   // Call it after each turn of the node.
   void AfterTurn();
@@ -55,10 +55,12 @@ class WatchService {
   std::optional<kv::EventPage> ReadFromMemory(const Watch& watch);
   void OnProgressInterval();
   void AbortSessions();
+  // After a change of users or roles, enqueues every watch, so that even a quiet one is checked again.
+  void RecheckRights();
 
   Scheduler& loop_;
   kv::StateMachine& machine_;
-  const KvService& kv_;
+  KvService& kv_;
   Executor& scans_;
   const WatchLimits limits_;
   CommitProbe probe_;
@@ -71,6 +73,7 @@ class WatchService {
   Timer progress_timer_;
   uint64_t matched_ = 0;  // the newest revision that `Match` has seen
   uint64_t last_number_ = 0;
+  uint64_t auth_revision_ = 0;
   size_t count_ = 0;
   bool is_closed_ = false;
 };

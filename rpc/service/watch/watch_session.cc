@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "paxos/base/planted_bug.h"
 #include "paxos/base/rare_case.h"
 #include "rpc/service/watch/watch_service.h"
 
@@ -11,6 +12,7 @@ namespace decree::rpc {
 std::optional<Failure> WatchSession::Add(int64_t id, WatchSpec spec) {
   CHECK(sink_ != nullptr);
   CHECK(!Has(id));
+  if (std::optional<Failure> denial = FindDenial(spec)) return denial;
   if (std::optional<Failure> failure = service_.CheckQuota(client_)) return failure;
   service_.Match();
   Watch& watch = watches_[id];
@@ -21,6 +23,10 @@ std::optional<Failure> WatchSession::Add(int64_t id, WatchSpec spec) {
   if (watch.starts_in_past) Enqueue(watch, watch.spec.from, service_.matched_);
   if (progress_from_.has_value()) progress_from_ = std::max(*progress_from_, watch.spec.from - 1);
   return std::nullopt;
+}
+
+std::optional<Failure> WatchSession::FindDenial(const WatchSpec& spec) const {
+  return service_.kv_.access().FindDenial(identity_, NeedsRead(spec.filter.range));
 }
 
 void WatchSession::Remove(int64_t id) {
@@ -98,6 +104,14 @@ bool WatchSession::BeginReading() {
 }
 
 void WatchSession::OnPage(Watch& watch, const kv::EventPage& page) {
+  const uint64_t auth_revision = service_.machine_.auth()->state().revision();
+  if (std::exchange(watch.auth_revision, auth_revision) != auth_revision && !IsPlanted(PlantedBug::kWatchKeepsRights)) {
+    if (const std::optional<Failure> denial = FindDenial(watch.spec)) {
+      const int64_t id = watch.id;
+      Remove(id);
+      return sink_->Deliver({.id = id, .denial = &*denial});
+    }
+  }
   WatchUpdate update{.id = watch.id, .events = page.events, .is_fragment = page.is_fragment(), .oldest = page.oldest};
   if (page.oldest != 0) {
     Remove(watch.id);

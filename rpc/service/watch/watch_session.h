@@ -16,6 +16,7 @@
 
 #include "kv/watch/event_page.h"
 #include "rpc/common/failure.h"
+#include "rpc/service/call.h"
 
 namespace decree::rpc {
 
@@ -38,6 +39,8 @@ struct WatchUpdate {
   uint64_t revision = 0;
   // If not 0, the watch has ended because of a compaction, and could start again from this revision.
   uint64_t oldest = 0;
+  // If not null, the watch has ended because its user may not read its keys any more.
+  const Failure* denial = nullptr;
 };
 
 // Its functions may call the session.
@@ -54,8 +57,14 @@ class WatchSink {
 class WatchSession : public std::enable_shared_from_this<WatchSession> {
  public:
   // Use `WatchService::Open`.
-  WatchSession(WatchService& service, uint64_t number, std::string client, bool needs_quorum, WatchSink& sink)
-      : service_(service), number_(number), client_(std::move(client)), needs_quorum_(needs_quorum), sink_(&sink) {}
+  WatchSession(WatchService& service, uint64_t number, std::string client, CallerIdentity identity, bool needs_quorum,
+               WatchSink& sink)
+      : service_(service),
+        number_(number),
+        client_(std::move(client)),
+        identity_(std::move(identity)),
+        needs_quorum_(needs_quorum),
+        sink_(&sink) {}
 
   bool Has(int64_t id) const { return watches_.contains(id); }
   // `id` must be unused. Delivers nothing before it returns.
@@ -77,7 +86,8 @@ class WatchSession : public std::enable_shared_from_this<WatchSession> {
     uint64_t number = 0;  // unique at this node
     WatchSpec spec;
     kv::Revision next;
-    uint64_t last_match = 0;  // No later revision matches so far.
+    uint64_t last_match = 0;     // No later revision matches so far.
+    uint64_t auth_revision = 0;  // at which the user was last known to have the permission
     std::optional<std::list<Watch*>::iterator> queued;
     bool was_active = true;  // since the last progress interval began
     bool owes_progress = false;
@@ -87,6 +97,7 @@ class WatchSession : public std::enable_shared_from_this<WatchSession> {
   // Notes that these revisions may have events for the watch.
   void Enqueue(Watch& watch, uint64_t first, uint64_t last);
   void PumpSoon();
+  std::optional<Failure> FindDenial(const WatchSpec& spec) const;
   void ReadHistory();
   bool BeginReading();
   void OnPage(Watch& watch, const kv::EventPage& page);
@@ -95,6 +106,7 @@ class WatchSession : public std::enable_shared_from_this<WatchSession> {
   WatchService& service_;
   const uint64_t number_;
   const std::string client_;
+  const CallerIdentity identity_;
   const bool needs_quorum_;
   WatchSink* sink_;  // null once closed
   std::map<int64_t, Watch> watches_;

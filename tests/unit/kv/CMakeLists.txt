@@ -1,6 +1,7 @@
 decree_test(NAME kv_test LABEL unit
   SOURCES
     answer_block_test.cc
+    auth_test.cc
     command_test.cc
     compaction_test.cc
     flush_watch_test.cc

@@ -12,7 +12,7 @@ namespace {
 TEST(MethodTableTest, HasEveryRpcOfItsServicesWithTheRightTypes) {
   ServedNode node(1);
   const Methods& methods = node.port().methods();
-  EXPECT_THAT(methods.Services(), testing::SizeIs(15));
+  EXPECT_THAT(methods.Services(), testing::SizeIs(16));
   for (const std::string& name : methods.Services()) {
     const auto* const service = google::protobuf::DescriptorPool::generated_pool()->FindServiceByName(name);
     ASSERT_NE(service, nullptr) << name;
