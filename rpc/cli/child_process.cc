@@ -54,6 +54,17 @@ StatusOr<pid_t> Spawn(std::vector<std::string> words, const Variables& variables
   return child;
 }
 
+// Without `input` the child gets our standard input.
+StatusOr<pid_t> SpawnWithInput(std::vector<std::string> words, const Variables& variables, pid_t group,
+                               const std::optional<std::string>& input) {
+  if (!input.has_value()) return Spawn(std::move(words), variables, group, STDIN_FILENO);
+  const int file = memfd_create("value", MFD_CLOEXEC);
+  const absl::Cleanup close_file = [file] { close(file); };
+  if (file < 0 || pwrite(file, input->data(), input->size(), 0) != std::ssize(*input))
+    return absl::ErrnoToStatus(errno, "cannot pass the value");
+  return Spawn(std::move(words), variables, group, file);
+}
+
 int ExitCodeOf(int status) { return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status); }
 
 int WaitForExit(pid_t child) {
@@ -87,19 +98,20 @@ Variables WithConnectionOf(const Client& client, Variables variables) {
   variables["DECREE_CACERT"] = std::filesystem::absolute(options.tls.cacert, ignored);
   variables["DECREE_CERT"] = std::filesystem::absolute(options.tls.cert, ignored);
   variables["DECREE_KEY"] = std::filesystem::absolute(options.tls.key, ignored);
+  if (options.user.empty()) return variables;
+  variables["DECREE_USER"] = options.user;
+  variables["DECREE_PASSWORD"] = options.password;
+  variables["DECREE_PASSWORD_FILE"] = "";
   return variables;
 }
 
 StatusOr<int> RunShell(const std::string& command, const Variables& variables, const std::string& input) {
-  const int file = memfd_create("value", MFD_CLOEXEC);
-  const absl::Cleanup close_file = [file] { close(file); };
-  if (file < 0 || pwrite(file, input.data(), input.size(), 0) != std::ssize(input))
-    return absl::ErrnoToStatus(errno, "cannot pass the value");
-  ASSIGN_OR_RETURN(const pid_t child, Spawn({"/bin/sh", "-c", command}, variables, 0, file));
+  ASSIGN_OR_RETURN(const pid_t child, SpawnWithInput({"/bin/sh", "-c", command}, variables, 0, input));
   return WaitForExit(child);
 }
 
-Status GuardedProcess::Start(const std::vector<std::string>& words, const Variables& variables, Time deadline) {
+Status GuardedProcess::Start(const std::vector<std::string>& words, const Variables& variables,
+                             const std::optional<std::string>& input, Time deadline) {
   std::array<int, 2> ends{};
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0)
     return absl::ErrnoToStatus(errno, "cannot create a socket");
@@ -112,7 +124,7 @@ Status GuardedProcess::Start(const std::vector<std::string>& words, const Variab
     RunWatchdog(ends[1], deadline);
   }
   setpgid(watchdog_, watchdog_);
-  ASSIGN_OR_RETURN(command_, Spawn(words, variables, watchdog_, STDIN_FILENO));
+  ASSIGN_OR_RETURN(command_, SpawnWithInput(words, variables, watchdog_, input));
   return OkStatus();
 }
 

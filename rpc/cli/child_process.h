@@ -32,7 +32,9 @@ class GuardedProcess {
   ~GuardedProcess();
 
   // kNotFound or kPermissionDenied if the program cannot be run.
-  Status Start(const std::vector<std::string>& words, const Variables& variables, Time deadline);
+  // Without `input` the command gets our standard input.
+  Status Start(const std::vector<std::string>& words, const Variables& variables,
+               const std::optional<std::string>& input, Time deadline);
   // Deadlines are times of `PosixClock`.
   void SetDeadline(Time deadline) const;
   void Signal(int signal) const;

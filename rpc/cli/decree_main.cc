@@ -35,7 +35,8 @@ namespace decree::rpc::cli {
 namespace {
 
 constexpr char kFooter[] =
-    "Exit codes: 0 success, 1 failure, 2 usage error, 3 key or lease not found, 4 condition, guard or bound not met.\n"
+    "Exit codes: 0 success, 1 failure, 2 usage error, 3 not found, 4 condition, guard or bound not met, or a wait "
+    "timed out.\n"
     "For health and status: 0 healthy, 1 unavailable, 3 degraded. For alarm list: 3 if an alarm is active.\n\n"
     "Common options can also be set in the environment, as in DECREE_ENDPOINTS=10.0.0.1:7001, or in the\n"
     "--config file, as in endpoints = [\"10.0.0.1:7001\"]. A flag overrides the environment, which overrides\n"
@@ -67,19 +68,7 @@ int TellWrongUsage(bool as_json, const std::string& text) {
   return Fail({.json = true}, absl::InvalidArgumentError(absl::StripPrefix(absl::StripAsciiWhitespace(text), kName)));
 }
 
-int Main(int argc, char** argv) {
-  FLAGS_logtostderr = true;
-  FLAGS_minloglevel = google::ERROR;
-  google::InitGoogleLogging(argv[0]);
-  SetUpGrpc();
-  Arguments arguments;
-  CLI::App app("Read and write keys in a Decree cluster, and administer the cluster", "decree");
-  app.footer(kFooter);
-  app.set_version_flag("--version", std::string(kVersion));
-  // DECREE_BIN belongs to the scripts. The others are set for the commands that `lock`, `elect` and `watch` run.
-  LayeredOptions all(app, "DECREE_",
-                     {"DECREE_BIN", "DECREE_TOKEN", "DECREE_GUARD", "DECREE_LEASE", "DECREE_EVENT", "DECREE_EVENT_KEY",
-                      "DECREE_EVENT_REVISION"});
+void AddOptionsAndCommands(CLI::App& app, LayeredOptions& all, Arguments& arguments) {
   all.Add("endpoints", arguments.endpoints, "Client addresses of the nodes, separated by commas")
       ->delimiter(',')
       ->check(Address());
@@ -91,14 +80,38 @@ int Main(int argc, char** argv) {
       ->check(OneOf({"nearest", "leader", "spread"}));
   all.AddFlag("json", arguments.output.json, "Print results and errors as JSON lines");
   AddClientTlsFlags(all, arguments.tls);
+  all.Add("user", arguments.user,
+          "Log in as this user, with the password from --password-file, DECREE_PASSWORD or the terminal")
+      ->type_name("NAME");
+  all.Add("password-file", arguments.password_file, "The file that holds the password of --user")->type_name("FILE");
   AddKeyCommands(app, arguments);
   GroupNewCommands(app, "Key commands");
   AddCoordinationCommands(app, arguments);
   GroupNewCommands(app, "Coordination commands");
   AddFileCommands(app, arguments);
   GroupNewCommands(app, "File commands");
+  AddUserCommands(app, arguments);
+  GroupNewCommands(app, "Access commands");
   AddClusterCommands(app, arguments);
   GroupNewCommands(app, "Cluster commands");
+}
+
+int Main(int argc, char** argv) {
+  FLAGS_logtostderr = true;
+  FLAGS_minloglevel = google::ERROR;
+  google::InitGoogleLogging(argv[0]);
+  SetUpGrpc();
+  Arguments arguments;
+  CLI::App app("Read and write keys in a Decree cluster, and administer the cluster", "decree");
+  app.footer(kFooter);
+  app.set_version_flag("--version", std::string(kVersion));
+  // DECREE_BIN belongs to the scripts, and passwords are never options. The others are set for the commands that we
+  // run.
+  LayeredOptions all(
+      app, "DECREE_",
+      {"DECREE_BIN", "DECREE_TOKEN", "DECREE_GUARD", "DECREE_LEASE", "DECREE_EVENT", "DECREE_EVENT_KEY",
+       "DECREE_EVENT_REVISION", "DECREE_ITEM", "DECREE_DELIVERIES", "DECREE_PASSWORD", "DECREE_ETCD_PASSWORD"});
+  AddOptionsAndCommands(app, all, arguments);
   const std::vector<std::string> words(argv + 1, argv + argc);
   if (const auto dashes = std::ranges::find(words, "--"); dashes != words.end())
     arguments.words_after_dashes = words.end() - dashes - 1;
@@ -112,7 +125,13 @@ int Main(int argc, char** argv) {
   }
   if (exit_code.has_value()) return *exit_code;
 
+  const StatusOr<std::string> password =
+      PasswordFor("--user", arguments.user,
+                  {.option = "--password-file", .file = arguments.password_file, .variable = "DECREE_PASSWORD"});
+  if (!password.ok()) return Fail(arguments.output, password.status());
   ClientOptions options;
+  options.user = arguments.user;
+  options.password = *password;
   options.endpoints = arguments.endpoints;
   options.tls = arguments.tls;
   options.timeout =

@@ -1,83 +1,84 @@
 #include "rpc/cli/import_reader.h"
 
-#include "kv/limits.h"
-#include "rpc/cli/commands.h"
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
 #include "rpc/cli/export_file.h"
-#include "rpc/cli/line_format.h"
 #include "rpc/client/errors.h"
 
 namespace decree::rpc::cli {
 namespace {
 
-// Each byte may be written as \xHH.
-constexpr size_t kLineBytesMax = 4 * (kv::kKeyBytesMax + kv::kValueBytesMax) + 1;
+bool StartsJson(const std::string& row) {
+  std::string start = row.substr(0, 4096);
+  std::erase_if(start, absl::ascii_isspace);
+  return start == "{" || start == "[" || start == "[]" || start == "{}" || start.starts_with("{\"") ||
+         start.starts_with("[{") || start.starts_with("[[") || start.starts_with("[\"");
+}
+
+// The row has no tab after a key. Returns a tab if it has no other separator either.
+StatusOr<std::string> DetectSeparator(std::string_view row) {
+  std::string found;
+  bool is_quoted = false;
+  for (size_t at = 0; at < row.size(); ++at) {
+    if (row[at] == '"') is_quoted = !is_quoted;
+    if (is_quoted || (row[at] != ',' && row[at] != ';')) continue;
+    if (found.empty() && at > 0 && row[at - 1] == '"' && row.starts_with('"')) return std::string(1, row[at]);
+    if (found.find(row[at]) == std::string::npos) found += row[at];
+  }
+  if (found.size() < 2) return found.empty() ? "\t" : found;
+  return absl::InvalidArgumentError("it has both commas and semicolons; give --separator , or --separator ';'");
+}
 
 }  // namespace
 
-ImportReader::ImportReader(std::istream& in) : in_(in), buffer_(kLineBytesMax + 1, '\0') {}
-
-bool ImportReader::ReadLine(std::string& text) {
-  ++line_;
-  in_.getline(buffer_.data(), static_cast<std::streamsize>(buffer_.size()));
-  const auto count = static_cast<size_t>(in_.gcount());
-  // The line end was read too, unless the input, or the room, ended first.
-  text.assign(buffer_, 0, in_.eof() || in_.fail() ? count : count - 1);
-  return !in_.fail();
+ImportReader::ImportReader(ByteSource& source, const ImportOptions& options, ImportSink sink)
+    : input_{.text = TextReader(source, kLineBytesMax, options.encoding), .options = options, .sink = std::move(sink)} {
 }
 
-StatusOr<std::optional<ImportReader::KeyAndValue>> ImportReader::Next() {
-  std::string text;
-  while (ReadLine(text)) {
-    bytes_ += text.size() + 1;
-    if (IsRemark(text)) {
-      ReadRemark(text);
-      continue;
+StatusOr<std::string> ImportReader::PeekFirstRow() {
+  std::vector<TextLine> lines;
+  std::string row;
+  // An input with more comments than this is taken as KEY<TAB>VALUE lines.
+  for (size_t bytes = 0; row.empty() && bytes < kLineBytesMax;) {
+    input_.position = input_.text.next_number();
+    ASSIGN_OR_RETURN(std::optional<TextLine> line, input_.text.Next());
+    if (!line.has_value()) break;
+    // Excel's way to name the separator.
+    if (line->text.size() == 5 && line->text.starts_with("sep=") && line->text[4] != '\t') {
+      if (input_.options.separator.empty()) input_.options.separator = line->text.substr(4);
+      line->text.clear();
     }
-    ++keys_;
-    StatusOr<KeyAndValue> parsed = Parse(text);
-    if (parsed.ok()) return std::optional(*std::move(parsed));
-    return Reworded(parsed.status(), StrCat("line ", line_, ": ", parsed.status().message()));
+    if (!IsRemark(line->text) && !absl::StripAsciiWhitespace(line->text).empty()) row = line->text;
+    bytes += line->text.size() + sizeof(TextLine);
+    lines.push_back(*std::move(line));
   }
-  if (text.size() == kLineBytesMax) {
-    return absl::InvalidArgumentError(StrCat("line ", line_, ": it has more bytes than any key and value can have"));
-  }
-  if (in_.bad() || !CheckStandardInput().ok()) {
-    return absl::UnavailableError(StrCat("line ", line_, ": cannot be read"));
-  }
-  RETURN_IF_ERROR(CheckComplete());
-  return std::nullopt;
+  input_.text.Unread(std::move(lines));
+  return row;
 }
 
-StatusOr<ImportReader::KeyAndValue> ImportReader::Parse(const std::string& text) const {
-  if (line_ == 1 && text.starts_with("\xef\xbb\xbf")) {
-    return absl::InvalidArgumentError(
-        "it begins with a byte order mark; remove it, or write it as \\xef\\xbb\\xbf if the key has it");
+Status ImportReader::ReadAnyFormat() {
+  ImportOptions& options = input_.options;
+  if (!options.format.empty() && options.format != "tsv" && options.format != "csv") return ReadJsonRecords(input_);
+  ASSIGN_OR_RETURN(const std::string row, PeekFirstRow());
+  const size_t tab = row.find('\t');
+  const bool is_open = options.format.empty() && options.separator.empty();
+  if (options.format == "tsv" || (is_open && tab != std::string::npos && tab != 0)) options.separator = "\t";
+  if (is_open && options.separator.empty() && StartsJson(row)) return ReadJsonRecords(input_);
+  if (options.separator.empty()) {
+    ASSIGN_OR_RETURN(options.separator, DetectSeparator(row));
+    if (options.format == "csv" && options.separator == "\t" && tab == std::string::npos) options.separator = ",";
   }
-  // `export` writes \x0d for this byte, so it comes from an editor, and is hardly meant to be part of the value.
-  if (text.ends_with('\r')) {
-    return absl::InvalidArgumentError(
-        "it ends in CR LF, as files of Windows do; remove the CR, or write it as \\x0d if the value has it");
-  }
-  if (text.starts_with("{\"") && text.find('\t') == std::string::npos) {
-    return absl::InvalidArgumentError("it is JSON, and not of the form KEY<TAB>VALUE; export without --json");
-  }
-  ASSIGN_OR_RETURN(KeyAndValue parsed, ParseLine(text));
-  RETURN_IF_ERROR(kv::CheckKey(parsed.first));
-  RETURN_IF_ERROR(kv::CheckValue(parsed.second));
-  return parsed;
+  const bool is_csv = options.format == "csv" || options.separator != "\t";
+  return options.is_quoted.value_or(is_csv) ? ReadQuotedRows(input_) : ReadPlainRows(input_);
 }
 
-void ImportReader::ReadRemark(const std::string& text) {
-  has_header_ = has_header_ || ParseHeaderLine(text).has_value();
-  if (const auto keys = ParseEndLine(text); keys.has_value()) keys_at_end_ = keys;
-}
-
-Status ImportReader::CheckComplete() const {
-  if (!has_header_ || keys_at_end_ == keys_) return OkStatus();
-  return absl::DataLossError(keys_at_end_.has_value()
-                                 ? StrCat("this export had ", *keys_at_end_, " keys, and the file has ", keys_,
-                                          "; if you have edited it, remove its first line")
-                                 : StrCat("this export has no last line \"", EndLine(keys_), "\": it was cut off"));
+Status ImportReader::Read() {
+  const Status status = ReadAnyFormat();
+  if (status.ok() || absl::IsDataLoss(status) || absl::IsCancelled(status)) return status;
+  return Reworded(status, StrCat(unit(), " ", position(), ": ", status.message()));
 }
 
 }  // namespace decree::rpc::cli

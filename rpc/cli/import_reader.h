@@ -1,45 +1,33 @@
 #pragma once
-// Reads what `decree import` takes: lines as in line_format.h, and remarks among them. If they are an export's, its
-// header and footer show whether it is complete (export_file.h).
+// Recognises the format of an import, and passes its keys and values to a sink. Memory use does not grow with the
+// input.
 
 #include <cstdint>
-#include <istream>
-#include <optional>
-#include <string>
-#include <utility>
 
 #include "paxos/base/status.h"
+#include "rpc/cli/formats/records.h"
 
 namespace decree::rpc::cli {
 
 class ImportReader {
  public:
-  using KeyAndValue = std::pair<std::string, std::string>;
+  // `source` must outlive this object.
+  ImportReader(ByteSource& source, const ImportOptions& options, ImportSink sink);
 
-  // `in` must outlive this object.
-  explicit ImportReader(std::istream& in);
+  // Reads to the end or to the first error, which may be the sink's. Errors in the input name their place.
+  Status Read();
 
-  // The next key and its value; nothing at the end. Errors name the line, or say what the export lacks.
-  StatusOr<std::optional<KeyAndValue>> Next();
-
-  // The number of the line that was read last, from 1; at the end, one more than there are.
-  uint64_t line() const { return line_; }
-  uint64_t bytes() const { return bytes_; }
+  // The line in hand, or in JSON the record, from 1; at the end, one more than there are.
+  uint64_t position() const { return input_.position; }
+  // "line" or "record".
+  const char* unit() const { return input_.unit; }
 
  private:
-  // False if there is none, or if it is too long; then `text` holds as much as may be.
-  bool ReadLine(std::string& text);
-  StatusOr<KeyAndValue> Parse(const std::string& text) const;
-  void ReadRemark(const std::string& text);
-  Status CheckComplete() const;
+  // The first line that is neither blank nor a comment, which stays unread; empty if there is none.
+  StatusOr<std::string> PeekFirstRow();
+  Status ReadAnyFormat();
 
-  std::istream& in_;
-  std::string buffer_;
-  uint64_t line_ = 0;
-  uint64_t bytes_ = 0;
-  uint64_t keys_ = 0;
-  bool has_header_ = false;
-  std::optional<uint64_t> keys_at_end_;
+  ImportInput input_;
 };
 
 }  // namespace decree::rpc::cli

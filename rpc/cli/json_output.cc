@@ -2,20 +2,12 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "rpc/cli/line_format.h"
 
 namespace decree::rpc::cli {
 namespace {
 
 using nlohmann::json;
-
-bool IsUtf8(const std::string& bytes) {
-  try {
-    static_cast<void>(json(bytes).dump());
-    return true;
-  } catch (const json::type_error&) {
-    return false;
-  }
-}
 
 }  // namespace
 

@@ -42,10 +42,17 @@ absl::Status WrongEscape(std::string_view text, size_t at) {
   // The rest may be anything, and may be cut within a letter.
   const size_t end = std::min(text.find_first_not_of(kLettersAndDigits, at + 1), at + 4);
   return absl::InvalidArgumentError(
-      StrCat("\"", std::string(text.substr(at, end - at)), "\" is no escape; there are \\\\ \\t \\n and \\xHH"));
+      StrCat("\"", std::string(text.substr(at, end - at)), "\" is no escape; there are \\\\ \\t \\n \\r and \\xHH"));
 }
 
 }  // namespace
+
+bool IsUtf8(std::string_view bytes) {
+  for (size_t length = 0; !bytes.empty(); bytes.remove_prefix(length)) {
+    if ((length = CharacterAt(bytes)) == 0) return false;
+  }
+  return true;
+}
 
 std::string Escape(std::string_view bytes) {
   std::string text;
@@ -89,6 +96,8 @@ StatusOr<std::string> Unescape(std::string_view text) {
       bytes += '\t';
     } else if (rest.starts_with('n')) {
       bytes += '\n';
+    } else if (rest.starts_with('r')) {
+      bytes += '\r';
     } else if (rest.starts_with('x') && rest.size() >= 3 && IsHex(rest.substr(1, 2))) {
       bytes += static_cast<char>(std::stoi(std::string(rest.substr(1, 2)), nullptr, 16));
       at += 2;

@@ -3,6 +3,7 @@
 //
 //   \\   a backslash          \n    a line end
 //   \t   a tab                \xHH  the byte with this number
+//   \r   a carriage return, in input only
 //
 // All other bytes stand for themselves, including UTF-8. A value may also contain plain tabs.
 
@@ -15,6 +16,7 @@
 
 namespace decree::rpc::cli {
 
+bool IsUtf8(std::string_view bytes);
 // Escapes backslashes and control characters.
 std::string Escape(std::string_view bytes);
 // kInvalidArgument if an escape sequence is malformed.

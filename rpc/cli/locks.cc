@@ -25,9 +25,8 @@ constexpr Duration kGraceAfterDeletion = Seconds(1);
 // Notices when the lock's key is deleted or its lease is lost.
 class LockMonitor {
  public:
-  LockMonitor(Lease& lease, const Lock& lock)
-      : lease_(lease),
-        thread_([this, guard = lock.guard()](const std::stop_token& stop) { AwaitDeletion(guard, stop); }) {}
+  LockMonitor(Lease& lease, const v1::Guard& guard)
+      : lease_(lease), thread_([this, guard](const std::stop_token& stop) { AwaitDeletion(guard, stop); }) {}
 
   // Empty while the lock is held.
   std::string WhyLost() const {
@@ -64,30 +63,34 @@ class LockMonitor {
   std::jthread thread_;
 };
 
-std::string GuardText(const Lock& lock) { return StrCat(Escape(lock.guard().key()), "@", lock.token()); }
+std::string GuardText(const v1::Guard& guard) { return StrCat(Escape(guard.key()), "@", guard.create_revision()); }
 
-int HoldUntilInterrupted(const Output& output, Lease& lease, const Lock& lock) {
+int HoldUntilInterrupted(const Output& output, Lease& lease, const Holding& holding) {
   if (output.json) {
-    PrintJson(std::cout, {{"token", lock.token()}, {"guard", GuardText(lock)}, {"lease", LeaseText(lease.id())}});
+    PrintJson(std::cout, {{"token", holding.guard.create_revision()},
+                          {"guard", GuardText(holding.guard)},
+                          {"lease", LeaseText(lease.id())}});
   } else {
-    std::cout << GuardText(lock) << '\n';
+    std::cout << GuardText(holding.guard) << '\n';
   }
   std::cout.flush();
-  for (const LockMonitor monitor(lease, lock); InterruptedBy() == 0; std::this_thread::sleep_for(kCheckLockEvery)) {
+  for (const LockMonitor monitor(lease, holding.guard); InterruptedBy() == 0;
+       std::this_thread::sleep_for(kCheckLockEvery)) {
     if (const std::string why = monitor.WhyLost(); !why.empty())
-      return Fail(output, absl::AbortedError("the lock is lost: " + why));
+      return Fail(output, absl::AbortedError(StrCat("the ", holding.what, " is lost: ", why)));
   }
   return kDone;
 }
 
-int RunUnderLock(const Output& output, const LockJob& job, Lease& lease, const Lock& lock) {
-  LockMonitor monitor(lease, lock);
+int RunUnderLock(const Output& output, const LockJob& job, Lease& lease, const Holding& holding) {
+  LockMonitor monitor(lease, holding.guard);
   GuardedProcess process;
-  const Variables variables{{"DECREE_TOKEN", StrCat(lock.token())},
-                            {"DECREE_GUARD", GuardText(lock)},
-                            {"DECREE_LEASE", LeaseText(lease.id())}};
+  Variables variables{{"DECREE_TOKEN", StrCat(holding.guard.create_revision())},
+                      {"DECREE_GUARD", GuardText(holding.guard)},
+                      {"DECREE_LEASE", LeaseText(lease.id())}};
+  variables.insert(holding.variables.begin(), holding.variables.end());
   if (const Status started =
-          process.Start(job.command, WithConnectionOf(lease.client(), variables), monitor.Deadline());
+          process.Start(job.command, WithConnectionOf(lease.client(), variables), holding.input, monitor.Deadline());
       !started.ok()) {
     Fail(output, started);
     return absl::IsNotFound(started) ? 127 : 126;  // as in a shell
@@ -98,7 +101,8 @@ int RunUnderLock(const Output& output, const LockJob& job, Lease& lease, const L
     if (why.empty() && !(why = monitor.WhyLost()).empty()) process.Signal(SIGTERM);
     if (code.has_value())
       return why.empty() ? *code
-                         : Fail(output, absl::AbortedError("the lock is lost, and the command was stopped: " + why));
+                         : Fail(output, absl::AbortedError(StrCat("the ", holding.what,
+                                                                  " is lost, and the command was stopped: ", why)));
     process.SetDeadline(monitor.Deadline());
     if (InterruptedBy() != 0 && !std::exchange(is_forwarded, true)) process.Signal(InterruptedBy());
   }
@@ -120,27 +124,40 @@ void WarnOfPermanentHolder(Client& client, const Output& output, const std::stri
 
 }  // namespace
 
-int HoldLock(Client& client, const Output& output, const LockJob& job) {
+int WithOwnLease(Client& client, const Output& output, const LockJob& job,
+                 const std::function<int(Lease&, const CallOptions&)>& work) {
   const Result<std::unique_ptr<Lease>> lease =
       Lease::Grant(client, std::chrono::ceil<std::chrono::milliseconds>(job.ttl));
   if (!lease.ok()) return Fail(output, lease.status());
-  WarnOfPermanentHolder(client, output, job.name);
-  const std::stop_token stop = StopTokenOfSignals();
-  const bool waits = job.wait != Duration::zero();
-  const Result<std::unique_ptr<Lock>> lock =
-      waits ? Lock::Acquire(**lease, job.name, job.value, {.timeout = job.wait, .stop = stop})
-            : Lock::TryAcquire(**lease, job.name, job.value, {.stop = stop});
-  if (InterruptedBy() != 0) return kInterrupted + InterruptedBy();
-  if (lock.ok() ? *lock == nullptr : waits && absl::IsDeadlineExceeded(lock.status())) {
-    Fail(output, lock.ok() ? absl::AbortedError("lock: another client holds it") : Status(lock.status()));
-    return kRefused;
-  }
-  if (!lock.ok()) return Fail(output, lock.status());
-  const int code =
-      job.command.empty() ? HoldUntilInterrupted(output, **lease, **lock) : RunUnderLock(output, job, **lease, **lock);
+  const int code = work(**lease, {.timeout = job.wait, .stop = StopTokenOfSignals()});
   if (!(*lease)->lost().stop_requested() && (*lease)->Revoke().is_transient())
-    Warn(output, "the lock could not be released, and will expire after its TTL");
+    Warn(output, "the lease could not be released, and will expire after its TTL");
   return code;
+}
+
+int FailWait(const Output& output, const Status& status) {
+  if (InterruptedBy() != 0) return kInterrupted + InterruptedBy();
+  const int code = Fail(output, status);
+  return absl::IsDeadlineExceeded(status) ? kRefused : code;
+}
+
+int Hold(const Output& output, const LockJob& job, Lease& lease, const Holding& holding) {
+  if (InterruptedBy() != 0) return kInterrupted + InterruptedBy();
+  return job.command.empty() ? HoldUntilInterrupted(output, lease, holding) : RunUnderLock(output, job, lease, holding);
+}
+
+int HoldLock(Client& client, const Output& output, const LockJob& job) {
+  return WithOwnLease(client, output, job, [&](Lease& lease, const CallOptions& wait) -> int {
+    WarnOfPermanentHolder(client, output, job.name);
+    const bool waits = job.wait != Duration::zero();
+    Result<std::unique_ptr<Lock>> lock = waits ? Lock::Acquire(lease, job.name, job.value, wait)
+                                               : Lock::TryAcquire(lease, job.name, job.value, {.stop = wait.stop});
+    if (!lock.ok())
+      return waits || InterruptedBy() != 0 ? FailWait(output, lock.status()) : Fail(output, lock.status());
+    if (*lock != nullptr) return Hold(output, job, lease, {.what = "lock", .guard = (*lock)->guard()});
+    Fail(output, absl::AbortedError("lock: another client holds it"));
+    return kRefused;
+  });
 }
 
 int ObserveLock(Client& client, const Output& output, const std::string& name, uint64_t count) {

@@ -13,6 +13,7 @@ import unittest
 from pathlib import Path
 
 import etcd3
+import mirror_test
 from local_cluster import STEADY_LEADER, ClusterTest, fetch, wait_for
 from peer_proxy import PeerProxy
 
@@ -33,13 +34,17 @@ class ClientTest(ClusterTest):
 
 
 class Libraries(ClientTest):
+    USER = PASSWORD = None
+
     def setUp(self):
         super().setUp()
         self.start_cluster(*STEADY_LEADER)
 
     def check_etcdctl(self, program):
         def etcdctl(words, **options):
-            return self.execute(program, f"--endpoints={self.endpoints()}", *words.split(), **options)
+            return self.execute(
+                program, f"--endpoints={self.endpoints()}", *words.split(), env=self.environment(), **options
+            )
 
         lease = etcdctl("lease grant 600").split()[1]
         self.assertIn("SUCCESS", etcdctl("txn", input='version("a") = "0"\n\nput a 1\n\n\n'))
@@ -72,10 +77,17 @@ class Libraries(ClientTest):
 
     def test_java(self):
         source = Path(__file__).with_name("java") / "JetcdTest.java"
-        self.execute("java", "-cp", (TOOLS / "classpath").read_text(), source, *self.endpoints("http://").split(","))
+        self.execute(
+            "java",
+            "-cp",
+            (TOOLS / "classpath").read_text(),
+            source,
+            *self.endpoints("http://").split(","),
+            env=self.environment(),
+        )
 
     def test_python(self):
-        client = etcd3.client("127.0.0.1", self.port + 1, timeout=60)
+        client = etcd3.client("127.0.0.1", self.port + 1, timeout=60, user=self.USER, password=self.PASSWORD)
         self.addCleanup(client.close)
         events, cancel = client.watch_prefix("p/")
         lease = client.lease(600)
@@ -88,6 +100,36 @@ class Libraries(ClientTest):
         with client.lock("l") as lock:
             self.assertTrue(lock.is_acquired())
         self.assertEqual(client.status().leader.id, self.leader())
+
+
+class LibrariesWithAuthentication(Libraries):
+    USER, PASSWORD = "root", "secret"
+
+    def setUp(self):
+        super().setUp()
+        etcdctl = ["/usr/bin/etcdctl", f"--endpoints={self.endpoints()}"]
+        for words in ("user add root:secret", "user grant-role root root", "auth enable"):
+            self.execute(*etcdctl, *words.split())
+
+    def environment(self, **more):
+        return super().environment(ETCDCTL_USER=self.USER, ETCDCTL_PASSWORD=self.PASSWORD, **more)
+
+    def check_etcdctl(self, program):
+        super().check_etcdctl(program)
+        etcdctl = [program, f"--endpoints={self.endpoints()}"]
+        for words, expected in [
+            ("role add web", "created"),
+            ("role grant-permission web read web/ --prefix", "updated"),
+            ("role get web", "(prefix web/)"),
+            ("user add web --new-user-password=old", "created"),
+            ("user passwd web --interactive=false", "updated"),
+            ("user grant-role web web", "granted"),
+            ("user list", "root\nweb\n"),
+            ("put web/k v", "OK"),
+        ]:
+            self.assertIn(expected, self.execute(*etcdctl, *words.split(), input="new\n", env=self.environment()))
+        self.assertEqual(self.execute(*etcdctl, "--user=web:new", "put", "web/k", "w", check=False), "")
+        self.assertEqual(self.execute(*etcdctl, "--user=web:new", "get", "web/k"), "web/k\nv\n")
 
 
 class Faults(ClientTest):
@@ -130,15 +172,16 @@ class Storage(ClientTest):
             shutil.rmtree(self.work / "n1")
 
 
-class Kubernetes(ClientTest):
-    def start_api_server(self):
+class Kubernetes(ClientTest, mirror_test.MirrorTest):
+    def start_api_server(self, servers):
         """Returns the kubectl command for it."""
-        self.execute("openssl", "genrsa", "-out", self.work / "key", "2048")
+        if not (self.work / "key").exists():
+            self.execute("openssl", "genrsa", "-out", self.work / "key", "2048")
         (self.work / "tokens").write_text("secret,admin,1,system:masters\n")
         flags = [
-            f"--etcd-servers={self.endpoints('http://')}",
+            f"--etcd-servers={servers}",
             "--etcd-compaction-interval=10s",
-            f"--secure-port={self.port + 9}",
+            f"--secure-port={self.port + 8}",
             f"--cert-dir={self.work}",
             f"--token-auth-file={self.work}/tokens",
             "--bind-address=127.0.0.1",
@@ -147,14 +190,41 @@ class Kubernetes(ClientTest):
             f"--service-account-key-file={self.work}/key",
             f"--service-account-signing-key-file={self.work}/key",
         ]
-        self.spawn("apiserver", [TOOLS / "kubernetes/bin/kube-apiserver", *flags])
-        server = [f"--server=https://{self.client_address(9)}", "--token=secret", "--insecure-skip-tls-verify"]
-        return [TOOLS / "kubernetes/bin/kubectl", "--kubeconfig=/dev/null", f"--cache-dir={self.work}/cache", *server]
+        self.api_server = self.spawn("apiserver", [TOOLS / "kubernetes/bin/kube-apiserver", *flags])
+        server = [f"--server=https://{self.client_address(8)}", "--token=secret", "--insecure-skip-tls-verify"]
+        kubectl = [
+            TOOLS / "kubernetes/bin/kubectl",
+            "--kubeconfig=/dev/null",
+            f"--cache-dir={self.work}/cache",
+            *server,
+        ]
+        wait_for(lambda: self.execute(*kubectl, "get", "--raw=/readyz", check=False) == "ok", 240)
+        return kubectl
+
+    def test_a_cut_over_from_etcd_loses_no_object(self):
+        self.start_source()
+        self.start_cluster("--compaction=off")
+        kubectl = self.start_api_server(f"http://{self.client_address(9)}")
+        self.execute(*kubectl, "create", "secret", "generic", "before", "--from-literal=k=v")
+        mirror = self.follow()
+        for i in range(10):
+            self.execute(*kubectl, "create", "configmap", f"map-{i}", f"--from-literal=k={i}")
+        self.execute(*kubectl, "delete", "configmap", "map-3")
+        self.assertEqual(self.mirror("--verify")[0], 0)
+        kinds = "configmaps,secrets,namespaces,services,clusterroles,flowschemas,priorityclasses"
+        listing = ["get", kinds, "--all-namespaces", "--output=custom-columns=:.metadata.uid,:.metadata.name,:.data.k"]
+        objects = self.execute(*kubectl, *listing)
+        self.assertIn("map-9", objects)
+        self.api_server.terminate()
+        self.api_server.wait(120)
+        self.assertEqual((self.mirror("--finish")[0], mirror.wait(60)), (0, 0))
+        self.source_process.kill()
+        self.assertEqual(self.execute(*self.start_api_server(self.endpoints("http://")), *listing), objects)
+        self.execute(*kubectl, "patch", "configmap", "map-9", '--patch={"data": {"k": "moved"}}')
 
     def test_a_dead_leader_and_a_rolling_restart(self):
         self.start_cluster("--compaction=off")
-        kubectl = self.start_api_server()
-        wait_for(lambda: self.execute(*kubectl, "get", "--raw=/readyz", check=False) == "ok", 240)
+        kubectl = self.start_api_server(self.endpoints("http://"))
         self.spawn("watch", [*kubectl, "get", "configmaps", "--watch", "--output=name"])
         names = []
 

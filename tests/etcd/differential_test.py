@@ -85,6 +85,28 @@ def fixed_requests():
     yield "Auth/Authenticate", {}
 
 
+def auth_requests():
+    """Sets up the users root and web, with every error on the way."""
+    for name in ("root", "web"):
+        yield "Auth/AuthEnable", {}
+        yield "Auth/UserGet", {"name": name}
+        yield "Auth/RoleGet", {"role": name}
+        for _ in range(2):
+            yield "Auth/UserAdd", {"name": name, "password": "secret"}
+            yield "Auth/RoleAdd", {"name": name}
+        yield "Auth/UserGrantRole", {"user": name, "role": "missing"}
+        yield "Auth/UserRevokeRole", {"name": name, "role": name}
+    for name in ("web", "root"):
+        yield "Auth/AuthEnable", {}
+        yield "Auth/UserGrantRole", {"user": name, "role": name}
+        yield "Auth/UserGet", {"name": name}
+        yield "Auth/RoleGet", {"role": name}
+    for method in ("UserList", "RoleList", "UserAdd", "RoleAdd", "UserDelete", "RoleDelete", "AuthEnable", "UserList"):
+        yield f"Auth/{method}", {}
+    yield "KV/Range", {"key": b"a"}
+    yield "Auth/Authenticate", {"name": "web", "password": "wrong"}
+
+
 class Recorded(ClusterTest):
     maxDiff = None
 
@@ -144,6 +166,29 @@ class Live(ClusterTest):
                     compacted = fields["revision"] if method == "KV/Compact" else compacted
         if os.environ.get("RECORD"):
             SAMPLE.write_bytes(lzma.compress("\n".join(self.record[:2000]).encode()))
+
+    def test_responses_are_equal_with_authentication(self):
+        self.start_cluster("--password-cost=4", count=1)
+        root = Wire(self, self.client_address(1))
+        for method, fields in auth_requests():
+            self.compare(root, method, fields)
+        sides = {}
+        for user in ("root", "web"):
+            sides[user] = Wire(self, self.client_address(9)), Wire(self, self.client_address(1))
+            for wire in sides[user]:
+                wire.log_in(user, "secret")
+        requests = RandomRequests(int(os.environ.get("SEED", "1")))
+        denials = 0
+        for _ in range(6000):
+            changes_rights = requests.chance(0.05)
+            method, fields = requests.permission() if changes_rights else requests.next()
+            self.etcd, wire = sides["root" if changes_rights or requests.chance(0.1) else "web"]
+            if method in ("Watch/Watch", "KV/Compact"):
+                continue
+            result = self.compare(wire, method, fields)
+            requests.revision = int(result.get("header", {}).get("revision", requests.revision))
+            denials += result.get("code") == "PERMISSION_DENIED"
+        self.assertGreater(denials, 500)
 
     def test_each_documented_difference_exists(self):
         for name in sorted(differences.documented()):

@@ -95,6 +95,13 @@ class RandomRequests:
         options = self.some(0.3, prev_kv=True, filters=[self.pick(0, 1)], watch_id=self.pick(1, 7), fragment=True)
         return {**self.bounds(), **options, "start_revision": min(self.near_revision(), self.revision) or 1}
 
+    def permission(self):
+        """Returns a request that changes or reads the role web."""
+        keys = self.bounds(0.8)
+        grant = ("Auth/RoleGrantPermission", {"name": "web", "perm": keys | {"permType": self.pick(0, 1, 2)}})
+        revoke = ("Auth/RoleRevokePermission", keys | {"role": "web"})
+        return self.pick(grant, revoke, revoke, revoke, ("Auth/UserGet", {"name": "web"}))
+
     def next(self):
         """Returns a method and the fields of its request."""
         lease = {"ID": self.lease()}

@@ -21,4 +21,5 @@ fi
 "$top/deploy/build.sh" decreed decree
 
 [ $# -gt 0 ] || timeout 900 "$here/differential_test.py" Live
+[ $# -gt 0 ] || timeout 900 "$here/mirror_test.py"
 timeout 2400 "$here/clients_test.py" --verbose "$@"

@@ -28,6 +28,8 @@ function(decree_fuzz_target NAME)
 endfunction()
 
 decree_fuzz_target(command decree_test_support GTest::gmock)
+decree_fuzz_target(gateway decree_rpc_etcd decree_proto_etcd)
+decree_fuzz_target(import decree_cli)
 decree_fuzz_target(line decree_cli)
 decree_fuzz_target(log decree_test_support GTest::gmock)
 decree_fuzz_target(log_files decree_test_support GTest::gmock)

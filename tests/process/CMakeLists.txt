@@ -100,7 +100,8 @@ foreach(name backup bench build_jobs command_line completion data_directory depe
              inventory members moved_names tls wall_clock)
   add_script(${name} cluster)
 endforeach()
-foreach(test bootstrap/Bootstrap coordination/Commands coordination/Locks http/Metrics http/Probes http/Process http/Server)
+foreach(test bootstrap/Bootstrap coordination/Commands coordination/Locks http/Metrics http/Probes http/Process http/Server
+             recipes/Barriers recipes/Permits recipes/Queues users/Rules users/Users)
   string(REPLACE / "_test.py;" command ${test})
   add_test(NAME cluster/${test} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/scripts/${command})
   set_tests_properties(cluster/${test} PROPERTIES LABELS cluster TIMEOUT 600 COST 50

@@ -34,6 +34,18 @@ CLI::Validator Unescaped() {
   return CLI::Validator(unescape, "");
 }
 
+StatusOr<std::string> PasswordFor(const char* user_option, const std::string& user, PasswordSources sources) {
+  if (user.empty() && !sources.file.empty())
+    return absl::InvalidArgumentError(StrCat(sources.option, " needs ", user_option));
+  if (user.empty()) return "";
+  // etcdctl takes NAME:PASSWORD, which a prompt would show.
+  const bool may_hold_password = user.find(':') != std::string::npos;
+  if (!may_hold_password) sources.prompt = StrCat("Password of ", Escape(user), ": ");
+  StatusOr<std::string> password = ReadPassword(sources);
+  if (password.ok() || !may_hold_password) return password;
+  return absl::InvalidArgumentError(StrCat(user_option, " takes only the name; ", password.status().message()));
+}
+
 CLI::Option* AddLeaseId(CLI::App& command, const char* name, uint64_t& lease, const std::string& what) {
   const auto parse = [name, &lease](const std::string& text) {
     if (absl::SimpleHexAtoi(text, &lease) && lease != 0) return;

@@ -13,6 +13,7 @@
 #include "paxos/base/time.h"
 #include "rpc/cli/commands.h"
 #include "rpc/cli/export.h"
+#include "rpc/common/options/password_input.h"
 
 namespace decree::rpc::cli {
 
@@ -23,6 +24,8 @@ struct Arguments {
   std::optional<Duration> usual_timeout;  // the command's own default, if it has one
   std::string prefer;
   TlsOptions tls;
+  std::string user;
+  std::string password_file;
   Output output;
   std::optional<size_t> words_after_dashes;  // if the line has a "--"
 
@@ -32,7 +35,6 @@ struct Arguments {
   ReadOptions read;
   std::string file;
   bool verifies = false;
-  uint64_t from_line = 1;
   ExportRequest export_request;
   v1::RequestHeader header;  // with the guard
   uint64_t lease = 0;
@@ -58,6 +60,7 @@ struct Arguments {
 void AddKeyCommands(CLI::App& app, Arguments& arguments);
 void AddCoordinationCommands(CLI::App& app, Arguments& arguments);
 void AddFileCommands(CLI::App& app, Arguments& arguments);
+void AddUserCommands(CLI::App& app, Arguments& arguments);
 void AddClusterCommands(CLI::App& app, Arguments& arguments);
 
 // ---- What commands share ----
@@ -71,5 +74,7 @@ CLI::Option* AddPrefix(CLI::App& command, const char* name, std::string& prefix,
 CLI::Option* AddLeaseId(CLI::App& command, const char* name, uint64_t& lease, const std::string& what);
 CLI::Option* AddTtl(CLI::App& command, const char* name, Duration& ttl, const std::string& what);
 CLI::Validator Unescaped();
+// The password for the option `user_option`, from the file, the variable or the terminal; empty without a user.
+StatusOr<std::string> PasswordFor(const char* user_option, const std::string& user, PasswordSources sources);
 
 }  // namespace decree::rpc::cli

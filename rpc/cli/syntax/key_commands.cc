@@ -10,6 +10,7 @@
 #include "kv/limits.h"
 #include "rpc/cli/leases.h"
 #include "rpc/cli/ranges.h"
+#include "rpc/cli/recipes.h"
 #include "rpc/cli/syntax/arguments.h"
 #include "rpc/cli/txn/format.h"
 #include "rpc/cli/txn/txn.h"
@@ -150,6 +151,17 @@ Request& MakeWrite(CLI::App& command, Arguments& arguments) {
   return *request;
 }
 
+void RunSequentialPut(Arguments& arguments) {
+  arguments.has_session = true;
+  arguments.run = [&arguments](Client& client) {
+    const StatusOr<std::string> value = ReadValue(arguments.value);
+    if (!value.ok()) return Fail(arguments.output, value.status());
+    return WithLease(client, arguments.output, arguments.lease, arguments.ttl, [&](uint64_t lease) {
+      return PutSequentialKey(client, arguments.output, arguments.key, *value, lease);
+    });
+  };
+}
+
 void AddPut(CLI::App& app, Arguments& arguments) {
   CLI::App* const put =
       AddCommand(app, "put", "Set the value of a key",
@@ -165,7 +177,12 @@ void AddPut(CLI::App& app, Arguments& arguments) {
       put->add_flag("--if-absent")
           ->description("Write only if the key is absent; otherwise print its value and exit with 4")
           ->excludes(previous);
-  put->callback([&arguments, if_absent] {
+  const CLI::Option* const sequential =
+      put->add_flag("--sequential")
+          ->description("Append the next number, in 20 digits, to KEY, and print the new key")
+          ->excludes(previous, "--if-absent", "--guard");
+  put->callback([&arguments, if_absent, sequential] {
+    if (sequential->count() > 0) return RunSequentialPut(arguments);
     if_absent->count() > 0 ? RunWrite(arguments, v1::PutIfAbsentRequest()) : RunWrite(arguments, v1::PutRequest());
   });
 }

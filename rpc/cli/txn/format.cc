@@ -75,15 +75,29 @@ class Parser {
   size_t statements_ = 0;
 };
 
+// A CR ends a line too, except within quotes.
+size_t LengthOfLine(std::string_view text) {
+  bool is_quoted = false;
+  bool is_comment = false;
+  size_t at = 0;
+  for (; at < text.size() && text[at] != '\n' && (is_quoted || text[at] != '\r'); ++at) {
+    const bool starts_word = !is_quoted && (at == 0 || text[at - 1] == ' ' || text[at - 1] == '\t');
+    is_comment = is_comment || (starts_word && text[at] == '#');
+    if (text[at] == '"') is_quoted = starts_word && !is_comment;
+    if (is_quoted && text[at] == '\\' && at + 1 < text.size() && text[at + 1] != '\n') ++at;
+  }
+  return at;
+}
+
 }  // namespace
 
 StatusOr<v1::TxnRequest> ParseTxn(std::string_view text) {
   Parser parser;
   for (size_t line = 1; !text.empty(); ++line) {
-    const size_t end = std::min(text.find('\n'), text.size());
+    const size_t end = LengthOfLine(text);
     ASSIGN_OR_RETURN(Words words, Words::Split(text.substr(0, end), line));
     RETURN_IF_ERROR(parser.Add(std::move(words)));
-    text.remove_prefix(std::min(end + 1, text.size()));
+    text.remove_prefix(std::min(end + (text.substr(end).starts_with("\r\n") ? 2 : 1), text.size()));
   }
   return parser.Finish();
 }

@@ -179,9 +179,9 @@ Status TakeCompared(Words& words, v1::Compare& compare) {
 }  // namespace
 
 Status ParseCompare(Words& words, v1::Compare& compare) {
-  enum Target { kExists, kMissing, kValue, kVersion, kCreateRevision, kModRevision, kLease };
-  ASSIGN_OR_RETURN(const int target, TakeOneOf(words, {"exists", "missing", "value", "version", "create-revision",
-                                                       "mod-revision", "lease"}));
+  enum Target { kExists, kMissing, kValue, kNumber, kVersion, kCreateRevision, kModRevision, kLease };
+  ASSIGN_OR_RETURN(const int target, TakeOneOf(words, {"exists", "missing", "value", "number", "version",
+                                                       "create-revision", "mod-revision", "lease"}));
   RETURN_IF_ERROR(TakeCompared(words, compare));
   if (target == kExists || target == kMissing) {
     compare.set_exists(target == kExists);
@@ -193,6 +193,8 @@ Status ParseCompare(Words& words, v1::Compare& compare) {
   switch (target) {
     case kValue:
       return TakeBytes(words, "VALUE", compare.mutable_value());
+    case kNumber:
+      return TakeNumber(words, "NUMBER", compare, &v1::Compare::set_number);
     case kVersion:
       return TakeNumber(words, "a version", compare, &v1::Compare::set_version);
     case kCreateRevision:

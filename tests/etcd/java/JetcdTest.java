@@ -15,7 +15,12 @@ public class JetcdTest {
   }
 
   public static void main(String[] urls) throws Exception {
-    try (Client client = Client.builder().endpoints(urls).build()) {
+    var builder = Client.builder().endpoints(urls);
+    if (System.getenv("ETCDCTL_USER") != null) {
+      builder.user(ByteSequence.from(System.getenv("ETCDCTL_USER").getBytes()));
+      builder.password(ByteSequence.from(System.getenv("ETCDCTL_PASSWORD").getBytes()));
+    }
+    try (Client client = builder.build()) {
       var key = ByteSequence.from("key".getBytes());
       var events = new LinkedBlockingQueue<WatchEvent>();
       client.getWatchClient().watch(key, WatchOption.builder().withRevision(1).build(), r -> events.addAll(r.getEvents()));

@@ -182,7 +182,11 @@ expect 1 decree import "$work/lines" --from-line 9 && says "is beyond the end: t
 expect 2 decree import "$work/lines" --from-line 0 && says "0 is not allowed; allowed is 1 or more"
 expect 1 decree import /dev/zero && says "line 1: it has more bytes than any key and value can have"
 printf 'a\t1\r\n' >"$work/lines"
-expect 1 decree import "$work/lines" && says "line 1: it ends in CR LF"
+iconv -t utf-16 "$work/lines" | gzip | expect 0 decree import -
+expect 0 decree get a && [ "$(cat "$work/out")" = 1 ]
+printf '\357\273\277if value a > 05\rget a\rend\r' >"$work/lines"
+expect 0 decree txn "$work/lines" && says "write .number. for .value."
+expect 4 decree txn <<<$'if number a > 5\nend' && never_says warning
 printf 'a\t\\\303\251\n' >"$work/lines"  # a letter of two bytes behind a backslash
 expect 1 decree import "$work/lines" --json && says '"may_have_happened":false' && says "is no escape"
 # The last line of a key wins, however many are under way.

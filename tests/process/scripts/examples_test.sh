@@ -10,7 +10,7 @@ examples=$top/tests/examples
 source "$top/tests/process/scripts/expect.sh"
 cluster() { timeout 60 "$top/deploy/cluster.sh" --data "$work/cluster" "$@"; }
 decree() { timeout 30 "$DECREE_BIN/decree" "$@"; }
-trap 'kill $(jobs -p) 2>/dev/null || true; cluster wipe >/dev/null 2>&1 || true; rm -rf "$work"' EXIT
+trap 'kill $(jobs -p) 2>/dev/null || true; kill -CONT $(jobs -p) 2>/dev/null || true; cluster wipe >/dev/null 2>&1 || true; rm -rf "$work"' EXIT
 # await PATTERN FILE
 await() { timeout 30 bash -c 'until grep -qs -- "$0" "$1"; do sleep 0.05; done' "$@" || fail "no \"$1\" in $2"; }
 
@@ -64,3 +64,20 @@ wait "$counter" || fail "counter_service has failed"
 seq 500 | cmp - "$work/python" || fail "a swap was lost or doubled"
 seq 2000 | cmp - "$work/tickets" || fail "a number was left out or given twice"
 [ "$(wc -l <"$work/config")" -eq 2 ] || fail "the configuration has gone back and forth: $(cat "$work/config")"
+
+# ---- A paused scheduler is fenced, and a paused instance leaves the registry ----
+"$work/bin/job_scheduler" "${nodes[@]}" >"$work/first" &
+paused=($!)
+await "scheduled job 2$" "$work/first"
+"$work/bin/job_scheduler" "${nodes[@]}" >"$work/second" &
+"$work/bin/service_registry" web a 10.0.0.1:80 "${nodes[@]}" >/dev/null &
+paused+=($!)
+"$work/bin/service_registry" web b 10.0.0.2:80 "${nodes[@]}" >"$work/registry" &
+await "^instances: a=10.0.0.1:80 b=10.0.0.2:80$" "$work/registry"
+kill -STOP "${paused[@]}"
+await "scheduled job" "$work/second"
+await "^instances: b=10.0.0.2:80$" "$work/registry"
+kill -CONT "${paused[@]}"
+await "not leading" "$work/first"
+expect 0 decree list scheduler/jobs/ --sort create-revision
+awk '$1 != "scheduler/jobs/" NR || $2 < token { exit 1 } { token = $2 }' "$work/out" || fail "a job was lost or not fenced"

@@ -7,11 +7,16 @@ import grpc
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
 from local_cluster import TOP
 
-FILES = ["etcd/admin.proto", "etcd/election.proto", "etcd/lock.proto", "decree/v1/coordination.proto"]
+FILES = [
+    *(f"etcd/{name}.proto" for name in ("admin", "auth", "election", "lock")),
+    *(f"decree/v1/{name}.proto" for name in ("admin", "auth", "coordination")),
+    "grpc/health/v1/health.proto",
+    "grpc/reflection/v1alpha/reflection.proto",
+]
 
 
 def load_methods():
-    """Maps SERVICE/METHOD to its path and message classes. Of two with one name, etcd's wins."""
+    """Maps SERVICE/METHOD to its path and message classes. Without a package, etcd's service wins."""
     command = ["protoc", f"-I{TOP}/proto", "--include_imports", "--descriptor_set_out=/dev/stdout", *FILES]
     pool = descriptor_pool.DescriptorPool()
     factory = message_factory.MessageFactory(pool)
@@ -21,7 +26,8 @@ def load_methods():
         for service in pool.FindFileByName(file.name).services_by_name.values():
             for method in service.methods:
                 types = factory.GetPrototype(method.input_type), factory.GetPrototype(method.output_type)
-                methods.setdefault(f"{service.name}/{method.name}", (f"/{service.full_name}/{method.name}", *types))
+                for name in (service.name, service.full_name):
+                    methods.setdefault(f"{name}/{method.name}", (f"/{service.full_name}/{method.name}", *types))
     return methods
 
 
@@ -57,14 +63,18 @@ class Wire:
     def __init__(self, test, address, options=()):
         usual = [("grpc.max_receive_message_length", -1), ("grpc.use_local_subchannel_pool", 1)]
         self.test = test
+        self.metadata = []
         self.channel = grpc.insecure_channel(address, [*usual, ("grpc.enable_http_proxy", 0), *options])
         test.addCleanup(self.channel.close)
+
+    def log_in(self, user, password):
+        self.metadata = [("token", self.call("Auth/Authenticate", name=user, password=password).token)]
 
     def start(self, method, /, **fields):
         """Returns an iterator over the responses."""
         path, request_type, response_type = METHODS[method]
         call = self.channel.unary_stream(path, request_type.SerializeToString, response_type.FromString)
-        return call(request_type(**fields), timeout=120, wait_for_ready=True)
+        return call(request_type(**fields), timeout=120, wait_for_ready=True, metadata=self.metadata)
 
     def call(self, method, /, **fields):
         """Returns the response, or all responses merged."""
@@ -82,7 +92,7 @@ class Wire:
         return ""
 
     def stream(self, method, metadata=()):
-        stream = Stream(self.channel, method, metadata)
+        stream = Stream(self.channel, method, [*self.metadata, *metadata])
         self.test.addCleanup(stream.close)
         return stream
 

@@ -72,5 +72,5 @@ decree_test(NAME rpc_test LABEL unit
     transport/protocol_test.cc
     monitoring/probes_test.cc
     monitoring/trends_test.cc
-  LIBRARIES decree::rpc decree::rpc_process decree::client decree::proto_services decree_cli decree_test_support
+  LIBRARIES decree::rpc decree::rpc_process decree::client decree::proto_services decree_cli ZLIB::ZLIB decree_test_support
             OpenSSL::SSL)

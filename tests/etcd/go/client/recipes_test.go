@@ -27,7 +27,12 @@ func must[T any](value T, err error) T {
 }
 
 func connect(t *testing.T, endpoints ...string) *clientv3.Client {
-	client := must(clientv3.New(clientv3.Config{Endpoints: endpoints, Logger: zap.NewNop()}))
+	client := must(clientv3.New(clientv3.Config{
+		Endpoints: endpoints,
+		Username:  os.Getenv("ETCDCTL_USER"),
+		Password:  os.Getenv("ETCDCTL_PASSWORD"),
+		Logger:    zap.NewNop(),
+	}))
 	t.Cleanup(func() { client.Close() })
 	return client
 }

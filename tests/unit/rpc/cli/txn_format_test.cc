@@ -25,6 +25,16 @@ TEST(TxnFormatTest, ASingleIfIsTheTransactionItself) {
             "then {txn {compares {first: 'a' end: 'b' relation: RELATION_NOT_EQUAL value: 'x'}}}");
 }
 
+TEST(TxnFormatTest, ACarriageReturnEndsALineExceptWithinQuotes) {
+  ExpectTxn("# \"note\rput a \"x\\\"\ry\" # b\rget c\r",
+            "then {put {key: 'a' value: 'x\"\\ry'}} then {get {key: 'c'}}");
+  EXPECT_THAT(ErrorOf("get a\r\nget b\rwrong"), StartsWith("3:1: "));
+}
+
+TEST(TxnFormatTest, ComparesNumbers) {
+  ExpectTxn("if number a > -5\nend", "compares {key: 'a' relation: RELATION_GREATER number: -5}");
+}
+
 TEST(TxnFormatTest, OperationsAreWrittenLikeTheirCommands) {
   ExpectTxn("put a b --if-absent", "then {put_if_absent {key: 'a' value: 'b'}}");
   ExpectTxn("del a --previous", "then {delete {key: 'a' return_previous: true}}");

@@ -1,0 +1,49 @@
+#pragma once
+// Copies etcd's leases with their ids, and renews the copies on a thread of its own for as long as etcd has them.
+//
+// The methods are for one thread.
+
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <thread>
+#include <vector>
+
+#include "decree/client.h"
+#include "paxos/base/time.h"
+#include "rpc/cli/mirror/etcd_source.h"
+
+namespace decree::rpc::cli {
+
+class LeaseCopies {
+ public:
+  // Both must outlive this object. `copies_all` includes the leases that have no mirrored key.
+  LeaseCopies(EtcdSource& etcd, Client& client, bool copies_all);
+
+  // Starts renewing the leases that the target has already.
+  Status Adopt();
+  Status Ensure(uint64_t lease);
+  // Copies new leases, and revokes those that etcd has ended once their keys are deleted.
+  Status Update();
+  size_t size() const;
+
+ private:
+  struct Copy {
+    Duration ttl;
+    std::chrono::steady_clock::time_point renew_at;
+  };
+
+  StatusOr<etcdserverpb::LeaseTimeToLiveResponse> AskEtcd(uint64_t lease);
+  Status RevokeIfEnded(uint64_t lease);
+  std::vector<uint64_t> TakeDue();
+  void Renew(const std::stop_token& stop);
+
+  EtcdSource& etcd_;
+  Client& client_;
+  const bool copies_all_;
+  mutable std::mutex mutex_;
+  std::map<uint64_t, Copy> copies_;
+  std::jthread renewer_;
+};
+
+}  // namespace decree::rpc::cli

@@ -1,0 +1,168 @@
+#include "rpc/cli/mirror/target.h"
+
+#include <random>
+#include <sstream>
+
+#include "decree/range_reader.h"
+#include "kv/limits.h"
+#include "rpc/cli/line_format.h"
+
+namespace decree::rpc::cli {
+namespace {
+
+// etcd will not make that many revisions before the cut-over.
+constexpr uint64_t kRevisionLead = uint64_t{1} << 32;
+constexpr size_t kPendingTxnsMax = 256;
+constexpr size_t kPendingBytesMax = 4 << 20;
+// Leaves space for the marker, twice.
+constexpr size_t kOperationBytesMax = kv::kTransactionBytesMax - (64 << 10);
+
+Status TakenOver() { return absl::AlreadyExistsError("another `decree mirror` has taken over"); }
+
+Status ForeignWrite(const std::string& key) {
+  return absl::FailedPreconditionError(
+      StrCat("another client has written ", key.empty() ? "a key" : "the key " + Escape(key),
+             " in Decree. If the cut-over is done, delete the key ", kMirrorKey,
+             ". Otherwise stop that client, and give --discard-writes to replace its writes with etcd's keys"));
+}
+
+}  // namespace
+
+std::string MirrorMarker::Encode() const { return StrCat(run, " ", step, " ", applied, " ", source); }
+
+MirrorMarker MirrorMarker::Decode(const std::string& text) {
+  MirrorMarker marker;
+  std::istringstream in(text);
+  return std::getline(in >> marker.run >> marker.step >> marker.applied >> std::ws, marker.source) ? marker
+                                                                                                   : MirrorMarker();
+}
+
+MirrorTarget::MirrorTarget(Client& client, std::string source, bool discards_writes)
+    : client_(client), discards_writes_(discards_writes), marker_{.source = std::move(source)} {
+  std::random_device random;
+  marker_.run = std::uniform_int_distribution<uint64_t>(1, uint64_t{1} << 53)(random);
+}
+
+StatusOr<std::string> MirrorTarget::FindWrittenKey(uint64_t first, uint64_t last) {
+  v1::RangeRequest request;
+  request.set_keys_only(true);
+  request.set_limit(2);
+  request.set_min_mod_revision(first);
+  request.set_max_mod_revision(last);
+  RangeReader reader(client_, request);
+  for (const KeyView written : reader) {
+    if (written.key != kMirrorKey) return std::string(written.key);
+  }
+  RETURN_IF_ERROR(Status(reader.status()));
+  return "";
+}
+
+Status MirrorTarget::CheckUnused(const v1::GetResponse& marker) {
+  const MirrorMarker found = MirrorMarker::Decode(marker.kv().value());
+  if (has_claimed_ && found.run != marker_.run) return TakenOver();
+  if (found.source != marker_.source) {
+    ASSIGN_OR_RETURN(std::string key, FindWrittenKey(0, 0));
+    if (key.empty() && marker.found() && found.source.empty()) key = kMirrorKey;
+    if (key.empty()) return OkStatus();
+    return absl::FailedPreconditionError(
+        found.source.empty()
+            ? StrCat("the target must be empty, but has the key ", Escape(key), "; mirror into a new cluster")
+            : StrCat("the target mirrors ", Escape(found.source), ", not ", marker_.source,
+                     "; give the same --from-etcd and --prefix as before, or mirror into a new cluster"));
+  }
+  if (discards_writes_) return OkStatus();
+  if (found.run == 0) return ForeignWrite("");
+  // Deletions alone may come from leases that expired while no mirror ran.
+  if (marker.kv().mod_revision() == marker.header().revision()) return OkStatus();
+  ASSIGN_OR_RETURN(const std::string key, FindWrittenKey(marker.kv().mod_revision() + 1, marker.header().revision()));
+  return key.empty() ? OkStatus() : ForeignWrite(key);
+}
+
+Status MirrorTarget::RaiseRevision(uint64_t etcd_revision) {
+  v1::JumpRevisionRequest jump;
+  jump.set_revision_min(etcd_revision + kRevisionLead);
+  RETURN_IF_ERROR(Status(client_.Async(jump).Get().status()));
+  return client_.Compact(0).status();
+}
+
+Status MirrorTarget::Claim(uint64_t etcd_revision) {
+  pending_.clear();
+  pending_bytes_ = 0;
+  ASSIGN_OR_RETURN(const v1::GetResponse marker, client_.Get(kMirrorKey));
+  RETURN_IF_ERROR(CheckUnused(marker));
+  if (MirrorMarker::Decode(marker.kv().value()).source != marker_.source) RETURN_IF_ERROR(RaiseRevision(etcd_revision));
+  // An unused step also stops this run's own transactions that are still under way.
+  ++marker_.step;
+  marker_.applied = 0;
+  ASSIGN_OR_RETURN(const v1::PutResponse put, client_.Put(kMirrorKey, marker_.Encode()));
+  revision_ = put.header().revision();
+  has_claimed_ = true;
+  discards_writes_ = false;
+  return OkStatus();
+}
+
+Status MirrorTarget::Write(std::vector<v1::TxnOperation> operations, uint64_t applied) {
+  v1::TxnRequest request;
+  size_t bytes = 0;
+  for (v1::TxnOperation& operation : operations) {
+    const size_t more = operation.ByteSizeLong() + 8;
+    if (request.then_size() + size_t{1} == kv::kOperationsMax || bytes + more > kOperationBytesMax) {
+      RETURN_IF_ERROR(Start(std::exchange(request, {}), 0));
+      bytes = 0;
+    }
+    bytes += more;
+    *request.add_then() = std::move(operation);
+  }
+  return Start(std::move(request), applied);
+}
+
+Status MirrorTarget::Start(v1::TxnRequest request, uint64_t applied) {
+  while (pending_.size() >= kPendingTxnsMax || pending_bytes_ >= kPendingBytesMax) RETURN_IF_ERROR(SettleOldest());
+  *request.add_compares() = Subject::Key(kMirrorKey).value() == marker_.Encode();
+  ++marker_.step;
+  marker_.applied = applied;
+  v1::PutRequest& put = *request.add_then()->mutable_put();
+  put.set_key(kMirrorKey);
+  put.set_value(marker_.Encode());
+  pending_bytes_ += request.ByteSizeLong();
+  Future<v1::TxnResponse> response = client_.Async(request);
+  pending_.push_back({.request = std::move(request), .response = std::move(response)});
+  return OkStatus();
+}
+
+Status MirrorTarget::SettleOldest() {
+  ASSIGN_OR_RETURN(v1::TxnResponse response, pending_.front().response.Get());
+  if (!response.succeeded()) {
+    // It arrived too early, so all later ones fail too.
+    for (const Pending& later : pending_) later.response.WaitFor(Duration::max());
+    ASSIGN_OR_RETURN(response, client_.Txn(pending_.front().request));
+    if (!response.succeeded()) return TakenOver();
+    for (size_t at = 1; at < pending_.size(); ++at) pending_[at].response = client_.Async(pending_[at].request);
+  }
+  pending_bytes_ -= pending_.front().request.ByteSizeLong();
+  pending_.pop_front();
+  if (response.header().revision() != revision_ + 1) return NoteForeignRevisions(response.header().revision() - 1);
+  ++revision_;
+  return OkStatus();
+}
+
+Status MirrorTarget::NoteForeignRevisions(uint64_t last) {
+  ASSIGN_OR_RETURN(const std::string key, FindWrittenKey(revision_ + 1, last));
+  if (key.empty()) return absl::AbortedError("keys were deleted in Decree");
+  RETURN_IF_ERROR(Status(client_.Put(kMirrorKey, MirrorMarker{.source = marker_.source}.Encode()).status()));
+  return ForeignWrite(key);
+}
+
+Status MirrorTarget::Flush() {
+  while (!pending_.empty()) RETURN_IF_ERROR(SettleOldest());
+  ASSIGN_OR_RETURN(const v1::GetResponse marker, client_.Get(kMirrorKey));
+  if (marker.kv().value() != marker_.Encode()) return TakenOver();
+  return marker.header().revision() == revision_ ? OkStatus() : NoteForeignRevisions(marker.header().revision());
+}
+
+Status MirrorTarget::Release() {
+  ASSIGN_OR_RETURN(const v1::CompareAndDeleteResponse response, client_.CompareAndDelete(kMirrorKey, marker_.Encode()));
+  return response.deleted() ? OkStatus() : TakenOver();
+}
+
+}  // namespace decree::rpc::cli

@@ -1,0 +1,13 @@
+#pragma once
+// Copies etcd's users and roles. etcd does not reveal passwords, so new users have none.
+
+#include "rpc/cli/commands.h"
+#include "rpc/cli/mirror/etcd_source.h"
+
+namespace decree::rpc::cli {
+
+// Gives the users and roles of etcd the same roles and permissions in Decree, except that no user loses the role root.
+// Prints warnings for what cannot be copied, and for what is left to do.
+Status CopyUsersAndRoles(EtcdSource& etcd, Client& client, const Output& output);
+
+}  // namespace decree::rpc::cli

@@ -1,0 +1,211 @@
+#!/usr/bin/python3
+"""`decree mirror`. The source is the etcd that ETCD names, or else a second Decree, which speaks the same API."""
+
+import itertools
+import os
+import signal
+import subprocess
+import threading
+import unittest
+
+from etcd_wire import Wire, prefix
+from local_cluster import BIN, DECREED, TOP, ClusterTest, wait_for
+
+EVERYTHING = {"key": b"\0", "range_end": b"\0"}
+
+
+class MirrorTest(ClusterTest):
+    def start_source(self, *flags):
+        address, data = self.client_address(9), self.work / "source"
+        if "ETCD" in os.environ:
+            url = f"http{'s' if flags else ''}://{address}"
+            command = [os.environ["ETCD"], f"--data-dir={data}", f"--listen-client-urls={url}", "--log-level=error"]
+            command += [f"--advertise-client-urls={url}", f"--listen-peer-urls=http://{self.peer_address(9)}", *flags]
+        else:
+            if not data.exists():
+                init = ["init", f"--data={data}", "--cluster=source", "--node=9", f"--member={self.members(9)[8]}"]
+                subprocess.run([DECREED, *init], check=True, stdout=subprocess.DEVNULL)
+            command = [DECREED, "serve", f"--data={data}", "--password-cost=4"]
+        self.source_process = self.spawn("source", command)
+        self.source = Wire(self, address)
+        wait_for(lambda: flags or "etcdserver: no leader" not in self.source.error("KV/Range", key=b"k"))
+
+    def mirror_command(self, *flags):
+        endpoints = ",".join(map(self.client_address, self.nodes))
+        return [BIN / "decree", "mirror", f"--endpoints={endpoints}", f"--from-etcd={self.client_address(9)}", *flags]
+
+    def mirror(self, *flags, **environment):
+        """Returns the exit code and the output."""
+        options = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "env": os.environ | environment}
+        result = subprocess.run(self.mirror_command(*flags), text=True, timeout=300, check=False, **options)
+        return result.returncode, result.stdout
+
+    def follow(self, *flags):
+        log = self.work / "mirror.log"
+        log.unlink(missing_ok=True)
+        process = self.spawn("mirror", self.mirror_command(*flags))
+        wait_for(lambda: "following" in log.read_text() or process.poll() is not None)
+        self.assertIsNone(process.poll())
+        return process
+
+    def assert_fails(self, text, *flags):
+        code, output = self.mirror(*flags)
+        self.assertIn(text, output)
+        self.assertNotEqual(code, 0)
+
+
+class Mirror(MirrorTest):
+    def setUp(self):
+        super().setUp()
+        self.start_source()
+
+    def start_target(self, count=1):
+        self.start_cluster("--password-cost=4", count=count)
+        self.target = Wire(self, self.client_address(1))
+
+    def contents(self, wire):
+        kvs = wire.call("KV/Range", **EVERYTHING, sort_target="CREATE", sort_order="ASCEND").kvs
+        return [(kv.key, kv.value, kv.lease) for kv in kvs if kv.key != b"decree-mirror"]
+
+    def test_a_cut_over_under_load_and_faults_keeps_keys_in_their_order(self):
+        self.start_target(count=3)
+        lease = self.source.call("Lease/LeaseGrant", TTL=600).ID
+        for i in range(300):
+            self.source.call("KV/Put", key=b"lock/%d" % (i * 7919 % 300), lease=lease)
+        self.source.call("KV/Put", key=b"large\xff", value=bytes(1_400_000))
+        stopped = threading.Event()
+
+        def write():
+            for i in itertools.takewhile(lambda _: not stopped.wait(0.01), itertools.count()):
+                self.source.error("KV/Put" if i % 3 else "KV/DeleteRange", key=b"k/%d" % (i % 50))
+
+        writer = threading.Thread(target=write)
+        writer.start()
+        self.addCleanup(writer.join)
+        self.addCleanup(stopped.set)
+        self.follow().kill()
+        mirror = self.follow()
+        leader = self.leader()
+        self.stop(leader, signal.SIGKILL)
+        self.start(leader)
+        self.source_process.kill()
+        self.source_process.wait()
+        self.start_source()
+        wait_for(lambda: self.mirror("--verify")[0] == 0)
+        stopped.set()
+        writer.join()
+        self.assertEqual((self.mirror("--finish")[0], mirror.wait(60)), (0, 0))
+        self.assertEqual(self.contents(self.target), self.contents(self.source))
+        old = self.source.call("KV/Range", key=b"k").header.revision
+        self.assertGreater(self.target.watch(key=b"k", start_revision=old).receive().compact_revision, 2**32)
+        self.assert_fails("must be empty")
+
+    def test_leases_live_as_long_as_in_etcd(self):
+        self.start_target()
+        self.follow()
+        short, keyless = (self.source.call("Lease/LeaseGrant", TTL=ttl).ID for ttl in (4, 600))
+        self.source.call("KV/Put", key=b"held", lease=short)
+        clock = self.target.call("Lease/LeaseGrant", TTL=6).ID
+        wait_for(
+            lambda: (
+                self.source.call("Lease/LeaseKeepAlive", ID=short).TTL
+                and self.target.call("Lease/LeaseTimeToLive", ID=keyless).grantedTTL == 600
+                and self.target.call("Lease/LeaseTimeToLive", ID=clock).TTL == -1
+            )
+        )
+        created = self.target.call("KV/Range", key=b"held").kvs[0].create_revision
+        for _ in range(2):
+            wait_for(
+                lambda: (
+                    self.source.call("Lease/LeaseKeepAlive", ID=short)
+                    and self.target.call("Lease/LeaseTimeToLive", ID=short).TTL >= 3
+                )
+            )
+        self.assertEqual(self.target.call("KV/Range", key=b"held").kvs[0].create_revision, created)
+        self.source.call("Lease/LeaseRevoke", ID=keyless)
+        wait_for(lambda: not self.target.call("Lease/LeaseLeases").leases)
+        self.assertEqual(self.contents(self.target), [])
+
+    def test_a_resumed_mirror_repairs_what_it_missed(self):
+        self.start_target()
+        self.source.fill(b"p/", 400)
+        self.source.call("KV/Put", key=b"outside")
+        self.follow("--prefix=p/").kill()
+        self.source.call("KV/DeleteRange", key=b"p/0000000", range_end=b"p/0000300")
+        self.source.call("KV/Put", key=b"p/0000000")
+        self.source.call(
+            "KV/Compact", revision=self.source.call("KV/Put", key=b"p/0000399", value=b"new").header.revision
+        )
+        code, output = self.mirror("--prefix=p/", "--verify")
+        self.assertEqual((code, "extra\tp/0000001\n" in output), (4, True), output)
+        self.assert_fails("the same --from-etcd and --prefix")
+        self.follow("--prefix=p/")
+        self.source.call("KV/DeleteRange", key=b"p/0000301", range_end=b"p/0000399")
+        expected = [(b"p/0000300", b"", 0), (b"p/0000399", b"new", 0), (b"p/0000000", b"", 0)]
+        wait_for(lambda: self.contents(self.target) == expected)
+
+    def test_writes_of_other_clients_are_not_overwritten_unasked(self):
+        self.start_target()
+        self.source.call("KV/Put", key=b"k", value=b"etcd")
+        mirror = self.follow()
+        self.decree("put", "k", "early")
+        self.assertEqual(mirror.wait(60), 1)
+        self.assert_fails("--discard-writes", "--finish")
+        self.follow("--discard-writes").kill()
+        self.assertEqual(self.decree("get", "k"), "etcd")
+        self.decree("put", "new", "after the cut-over")
+        self.assert_fails("has written the key new")
+
+    def test_users_and_roles_move_to_a_cluster_with_authentication(self):
+        self.start_target()
+        self.source.call("KV/Put", key=b"web/k", value=b"v")
+        for name in ("root", "web"):
+            self.source.call("Auth/UserAdd", name=name, password="old")
+            self.source.call("Auth/RoleAdd", name=name)
+            self.source.call("Auth/UserGrantRole", user=name, role=name)
+        for keys in (prefix(b"web/"), {"key": b"revoked"}):
+            self.source.call("Auth/RoleGrantPermission", name="web", perm=keys)
+        self.source.call("Auth/AuthEnable")
+        self.decree("user", "add", "root", "--role=root", "--new-password-file=-", input=b"new")
+        self.decree("auth", "enable", stderr=subprocess.DEVNULL)
+        for name in ("old", "new"):
+            (self.work / name).write_text(name)
+        root = ["--user=root", f"--password-file={self.work}/new"]
+        self.assert_fails("--etcd-user", *root)
+        flags = [*root, "--etcd-user=root", f"--etcd-password-file={self.work}/old"]
+        self.follow(*flags)
+        self.source.log_in("root", "old")
+        self.source.call("Auth/RoleRevokePermission", role="web", key=b"revoked")
+        code, output = self.mirror(*flags, "--finish")
+        self.assertEqual((code, "`decree user passwd` for: web" in output), (0, True), output)
+        self.assertEqual(self.decree(*root, "role", "list"), "root\nweb\tread\tprefix web/\n")
+        self.decree(*root, "user", "passwd", "web", f"--new-password-file={self.work}/new")
+        self.assertEqual(self.decree("--user=web", root[1], "get", "web/k"), "v")
+
+
+class RealEtcd(MirrorTest):
+    def test_keys_beyond_the_limits_are_reported_before_anything_is_copied(self):
+        self.start_source()
+        self.start_cluster(count=1)
+        self.source.call("KV/Put", key=b"k" * 5000)
+        self.source.fill(b"l/", 10_001, lease=self.source.call("Lease/LeaseGrant", TTL=600).ID)
+        self.assertRegex(self.mirror()[1], "(?s)in 2 cases.*5000 bytes.*at most 10000 keys")
+        self.assertEqual(self.decree("list", "l/"), "")
+
+    def test_mutual_tls(self):
+        for words in [["init"], ["node", "node", "127.0.0.1"], ["client", "mirror"]]:
+            subprocess.run([TOP / "deploy/certs.sh", self.work, *words], check=True, stdout=subprocess.DEVNULL)
+        files = [f"--cert-file={self.work}/node.crt", f"--key-file={self.work}/node.key"]
+        self.start_source(*files, f"--trusted-ca-file={self.work}/ca.crt", "--client-cert-auth")
+        self.start_cluster(count=1)
+        tls = [
+            f"--etcd-cacert={self.work}/ca.crt",
+            f"--etcd-cert={self.work}/mirror.crt",
+            f"--etcd-key={self.work}/mirror.key",
+        ]
+        self.assert_fails("--etcd-cert", tls[0], "--timeout=1s")
+        self.assertEqual(self.mirror(*tls, "--finish")[0], 0)
+
+
+if __name__ == "__main__":
+    unittest.main()
