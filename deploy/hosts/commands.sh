@@ -224,7 +224,7 @@ join_cluster() {  # HOST [REPLACED_NODE]
     check_architecture "$1"
     for host in "${hosts[@]}"; do [ "$host" = "$1" ] || others+=("$host"); done
     arguments+=(--endpoints "$(endpoints "${others[@]}")" ${2:+--replace "$2"})
-    [ "${setting[tls]}" = off ] || arguments+=(--cacert /etc/decree/ca.crt --cert /etc/decree/node.crt --key /etc/decree/node.key)
+    [ "${setting[tls]}" = off ] || arguments+=(--cacert /etc/decree/ca.crt --cert /etc/decree/root.crt --key /etc/decree/root.key)
     make_certificates "$1"
     prepare "$1" || again "$1 failed"
     step "$1" "join the cluster${2:+ in place of $2}" call "$1" format "${arguments[@]}" || again "$1 did not join"

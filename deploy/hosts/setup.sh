@@ -91,7 +91,7 @@ make_certificates() {  # HOST...
   local host name
   [[ ${setting[tls]} = on && -z $dry_run ]] || return 0
   [ -f "$state/certs/ca.crt" ] || certs init
-  for name in admin prometheus; do [ -f "$state/certs/$name.crt" ] || certs client $name; done
+  for name in admin root prometheus; do [ -f "$state/certs/$name.crt" ] || certs client $name; done
   for host; do [ -f "$state/certs/$(certificate_name "$host").crt" ] || certs node "$(certificate_name "$host")" "$host"; done
 }
 
@@ -126,9 +126,9 @@ send_config() {  # HOST
   mkdir -p "$files"
   fixed_settings >"$files/fixed-settings"
   print_node_config "$1" >"$files/decreed.toml"
-  print_client_config "$(endpoints "${hosts[@]}")" /etc/decree node >"$files/client.toml"
+  print_client_config "$(endpoints "${hosts[@]}")" /etc/decree root >"$files/client.toml"
   if [ "${setting[tls]}" = on ]; then
-    cp "$state/certs/ca.crt" "$files/ca.crt" && cp "$state/certs/$(certificate_name "$1").crt" "$files/node.crt" &&
+    cp "$state/certs/"{ca.crt,root.crt,root.key} "$files" && cp "$state/certs/$(certificate_name "$1").crt" "$files/node.crt" &&
       cp "$state/certs/$(certificate_name "$1").key" "$files/node.key" || return
   fi
   tar -cf "$files.tar" -C "$files" . && upload "$1" configure "$files.tar" "${setting[backup-schedule]}" "${setting[backups-kept]}"

@@ -107,7 +107,13 @@ class Manifests(ClusterTest):
         run(*kubectl, "label", "namespace", "data", "pod-security.kubernetes.io/warn=restricted")
         for values in [
             [],
-            ["replicas=5", "tls.secretName=certs", "antiAffinity=preferred", "options.requests-max=1000000"],
+            [
+                "replicas=5",
+                "tls.secretName=certs",
+                "auth.secretName=root",
+                "antiAffinity=preferred",
+                "options.requests-max=1000000",
+            ],
         ]:
             run(
                 *kubectl,
@@ -153,6 +159,9 @@ class Pods(ClusterTest):
 
     def environment(self, pod):
         variables = {item["name"]: self.expand(item["value"], pod) for item in self.container["env"] if "value" in item}
+        for item in self.container["env"]:
+            if reference := item.get("valueFrom", {}).get("secretKeyRef"):
+                variables[item["name"]] = {"username": "root", "password": "secret\n"}[reference["key"]]
         return variables | {"PATH": f"{BIN}:{os.environ['PATH']}", "DECREE_TIMEOUT": "60s"}
 
     def start_pod(self, pod):
@@ -173,12 +182,19 @@ class Pods(ClusterTest):
         return re.findall(r"(?m)^n(\d+) +yes", self.execute(0, "decree", "member", "list"))
 
     def test_the_life_of_a_stateful_set(self):
-        values = ["tls.secretName=certs", "options.lease=false", "options.history-revisions=1000000"]
+        values = [
+            "tls.secretName=certs",
+            "auth.secretName=root",
+            "options.lease=false",
+            "options.history-revisions=1000000",
+        ]
         self.container = container_of(render(*values))
         for pod in range(3):
             self.start_pod(pod)
         wait_for(lambda: self.passes("readinessProbe", 0, 1, 2))
         self.execute(0, "decree", "put", "greeting", "hello")
+        self.execute(0, "sh", "-c", "echo secret | decree user add root --role=root --new-password-file=-")
+        self.execute(0, "decree", "auth", "enable")
         self.assertIn("client_tls=mutual peer_tls=mutual", self.log(0))
 
         # Liveness does not depend on a quorum.

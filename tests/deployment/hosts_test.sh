@@ -127,6 +127,13 @@ on 1 systemctl daemon-reload
 on 1 systemctl restart decreed
 await decree health
 
+section "authentication is on from here"
+for user in root admin; do expect 0 hosts decree user add $user --role root --no-password; done
+expect 0 hosts decree auth enable && never_says warning
+expect 1 decree get greeting --cert "$inventory.state/certs/prometheus.crt" --key "$inventory.state/certs/prometheus.key"
+expect 0 https 1 /metrics && says "^decree_is_leader"
+on 1 systemctl start decree-backup
+
 section "a host dies, comes back, and loses its disk"
 "$here/lab.sh" crash 3
 expect 3 hosts status && says "10.86.0.13: ssh: "

@@ -12,6 +12,10 @@ tls:
   # A secret with tls.crt, tls.key and ca.crt, for mutual TLS on both ports. Empty means clear text.
   secretName: ""
 
+auth:
+  # A secret with the username and password of a user with the role root. Pods need it to join once authentication is on.
+  secretName: ""
+
 storage:
   size: 10Gi
   className: ""

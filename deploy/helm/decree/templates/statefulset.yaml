@@ -75,6 +75,14 @@ spec:
             - {name: DECREE_CERT, value: /etc/decree/tls/tls.crt}
             - {name: DECREE_KEY, value: /etc/decree/tls/tls.key}
             {{- end }}
+            {{- with $secret := .Values.auth.secretName }}
+            {{- range list "DECREE" "DECREED" }}
+            - name: {{ . }}_USER
+              valueFrom: {secretKeyRef: {name: {{ $secret | quote }}, key: username}}
+            - name: {{ . }}_PASSWORD
+              valueFrom: {secretKeyRef: {name: {{ $secret | quote }}, key: password}}
+            {{- end }}
+            {{- end }}
           ports:
             - {name: client, containerPort: 7001}
             - {name: peer, containerPort: 7101}
