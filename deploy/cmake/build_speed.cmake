@@ -1,6 +1,7 @@
 # Settings that shorten the build and do not change the generated code.
 
-# Objects do not depend on the path of the checkout, so ccache serves every clone from the same entries.
+# Objects do not depend on the path of the checkout. Precompiled headers do, so clones share ccache's entries only
+# without them.
 add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.)
 find_program(DECREE_CCACHE ccache)
 if(DECREE_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)

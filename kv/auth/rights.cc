@@ -56,8 +56,12 @@ Denial Rights::CheckOperation(const v1::Command& command) const {
       return write(command.delete_());
     case v1::Command::kAppend:
       return write(command.append());
-    case v1::Command::kDeleteRange:
-      return CheckWrite(RangeOf(command.delete_range()), command.delete_range().return_previous());
+    case v1::Command::kDeleteRange: {
+      const v1::DeleteRangeOperation& range = command.delete_range();
+      // A partial delete names the key at which it stops, so a caller that can steer it could list the keys.
+      const bool is_steered = range.partial() && (range.keys_max() != 0 || range.bytes_max() != 0);
+      return CheckWrite(RangeOf(range), range.return_previous() || is_steered);
+    }
     case v1::Command::kCompareAndSwap:
       return CheckWrite(RangeOfKey(command.compare_and_swap().key()), /*also_reads=*/true);
     case v1::Command::kCompareAndDelete:

@@ -146,6 +146,8 @@ int Fail(const Output& output, const Status& status) {
     PrintJson(std::cerr, object);
   } else {
     std::cerr << "decree: " << status.message() << '\n';
+    if (detail.reason() == v1::ErrorDetail::REASON_PERMISSION_DENIED && !output.needed_rights.empty())
+      std::cerr << "decree: this command needs " << output.needed_rights << '\n';
     if (detail.number() != 0) {
       std::cerr << "decree: to learn what became of it: decree outcome " << detail.session() << ' ' << detail.number()
                 << '\n';

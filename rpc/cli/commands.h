@@ -24,6 +24,7 @@ enum ExitCode {
 
 struct Output {
   bool json = false;
+  std::string needed_rights = {};  // if a denied request does not show them
 };
 
 // The value that an argument stands for; "-" means all of standard input.

@@ -118,7 +118,7 @@ void WarnOfPermanentHolder(Client& client, const Output& output, const std::stri
   for (const v1::KeyValue& kv : queue->kvs()) {
     if (kv.lease() != 0) continue;
     return Warn(output, StrCat("the key ", Escape(kv.key()),
-                               " has no lease and blocks this lock; delete it, or choose another name"));
+                               " has no lease and blocks this lock; choose a name that no queue or other data uses"));
   }
 }
 

@@ -177,13 +177,16 @@ class Live(ClusterTest):
             sides[user] = Wire(self, self.client_address(9)), Wire(self, self.client_address(1))
             for wire in sides[user]:
                 wire.log_in(user, "secret")
-        requests = RandomRequests(int(os.environ.get("SEED", "1")))
+        # docs/etcd.md has the differences for empty ranges and the list of leases.
+        requests = RandomRequests(int(os.environ.get("SEED", "1")), empty_ranges=False)
         denials = 0
         for _ in range(6000):
-            changes_rights = requests.chance(0.05)
-            method, fields = requests.permission() if changes_rights else requests.next()
-            self.etcd, wire = sides["root" if changes_rights or requests.chance(0.1) else "web"]
-            if method in ("Watch/Watch", "KV/Compact"):
+            self.etcd, wire = sides["root"]
+            for method, fields in requests.permissions() if requests.chance(0.05) else []:
+                self.compare(wire, method, fields)
+            self.etcd, wire = sides["root" if requests.chance(0.1) else "web"]
+            method, fields = requests.next()
+            if method in ("Watch/Watch", "KV/Compact", "Lease/LeaseLeases"):
                 continue
             result = self.compare(wire, method, fields)
             requests.revision = int(result.get("header", {}).get("revision", requests.revision))

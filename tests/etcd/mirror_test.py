@@ -165,6 +165,7 @@ class Mirror(MirrorTest):
             self.source.call("Auth/UserGrantRole", user=name, role=name)
         for keys in (prefix(b"web/"), {"key": b"revoked"}):
             self.source.call("Auth/RoleGrantPermission", name="web", perm=keys)
+        self.source.call("Auth/UserGrantRole", user="web", role="root")
         self.source.call("Auth/AuthEnable")
         self.decree("user", "add", "root", "--role=root", "--new-password-file=-", input=b"new")
         self.decree("auth", "enable", stderr=subprocess.DEVNULL)
@@ -176,9 +177,11 @@ class Mirror(MirrorTest):
         self.follow(*flags)
         self.source.log_in("root", "old")
         self.source.call("Auth/RoleRevokePermission", role="web", key=b"revoked")
+        self.source.call("Auth/UserRevokeRole", name="web", role="root")
         code, output = self.mirror(*flags, "--finish")
         self.assertEqual((code, "`decree user passwd` for: web" in output), (0, True), output)
         self.assertEqual(self.decree(*root, "role", "list"), "root\nweb\tread\tprefix web/\n")
+        self.assertIn("web\tno password\tweb\n", self.decree(*root, "user", "list"))
         self.decree(*root, "user", "passwd", "web", f"--new-password-file={self.work}/new")
         self.assertEqual(self.decree("--user=web", root[1], "get", "web/k"), "v")
 
@@ -191,6 +194,24 @@ class RealEtcd(MirrorTest):
         self.source.fill(b"l/", 10_001, lease=self.source.call("Lease/LeaseGrant", TTL=600).ID)
         self.assertRegex(self.mirror()[1], "(?s)in 2 cases.*5000 bytes.*at most 10000 keys")
         self.assertEqual(self.decree("list", "l/"), "")
+
+    def test_a_limited_user_follows_a_revision_that_writes_a_key_twice(self):
+        self.start_source()
+        self.start_cluster(count=1)
+        self.source.call("KV/Put", key=b"outside", lease=self.source.call("Lease/LeaseGrant", TTL=600).ID)
+        self.source.fill(b"p/", 2)
+        for name in ("root", "p"):
+            self.source.call("Auth/UserAdd", name=name, password="secret")
+            self.source.call("Auth/RoleAdd", name=name)
+            self.source.call("Auth/UserGrantRole", user=name, role=name)
+        self.source.call("Auth/RoleGrantPermission", name="p", perm=prefix(b"p/"))
+        self.source.call("Auth/AuthEnable")
+        self.source.log_in("root", "secret")
+        (self.work / "secret").write_text("secret")
+        self.follow("--prefix=p/", "--etcd-user=p", f"--etcd-password-file={self.work}/secret")
+        delete, put = {"key": b"p/", "range_end": b"\0"}, {"key": b"p/0000000", "value": b"new"}
+        self.source.call("KV/Txn", success=[{"request_delete_range": delete}, {"request_put": put}])
+        wait_for(lambda: self.decree("list", "p/") == "p/0000000\tnew\n")
 
     def test_mutual_tls(self):
         for words in [["init"], ["node", "node", "127.0.0.1"], ["client", "mirror"]]:

@@ -6,7 +6,8 @@ KEYS = [b"\0", b"a", b"a\0", b"a/1", b"a/2", b"ab", b"b", b"b/1", b"\xff", b"\xf
 
 
 class RandomRequests:
-    def __init__(self, seed):
+    def __init__(self, seed, empty_ranges=True):
+        self.empty_ranges = empty_ranges
         self.random = random.Random(seed)
         self.revision = 1
 
@@ -23,7 +24,9 @@ class RandomRequests:
         return b"" if self.chance(0.005) else self.pick(*KEYS)
 
     def bounds(self, share=0.6):
-        return {"key": self.key(), **self.some(share, range_end=self.pick(b"\0", b"\0", b"c", *KEYS))}
+        bounds = {"key": self.key(), **self.some(share, range_end=self.pick(b"\0", b"\0", b"c", *KEYS))}
+        is_empty = b"\0" < bounds.get("range_end", b"") <= bounds["key"]
+        return self.bounds(share) if is_empty and not self.empty_ranges else bounds
 
     def near_revision(self):
         return (
@@ -95,12 +98,12 @@ class RandomRequests:
         options = self.some(0.3, prev_kv=True, filters=[self.pick(0, 1)], watch_id=self.pick(1, 7), fragment=True)
         return {**self.bounds(), **options, "start_revision": min(self.near_revision(), self.revision) or 1}
 
-    def permission(self):
-        """Returns a request that changes or reads the role web."""
+    def permissions(self):
+        """Yields requests that change the role web. etcd does not always replace a grant, so each is revoked first."""
         keys = self.bounds(0.8)
-        grant = ("Auth/RoleGrantPermission", {"name": "web", "perm": keys | {"permType": self.pick(0, 1, 2)}})
-        revoke = ("Auth/RoleRevokePermission", keys | {"role": "web"})
-        return self.pick(grant, revoke, revoke, revoke, ("Auth/UserGet", {"name": "web"}))
+        yield "Auth/RoleRevokePermission", keys | {"role": "web"}
+        if self.chance(0.3):
+            yield "Auth/RoleGrantPermission", {"name": "web", "perm": keys | {"permType": self.pick(0, 1, 2)}}
 
     def next(self):
         """Returns a method and the fields of its request."""

@@ -31,12 +31,14 @@ std::optional<Failure> ValidateAuthChange(const AuthChange& change) {
                                                  : ErrorFor(Detail::REASON_USER_NOT_FOUND);
   if (action == AuthChange::ACTION_ADD_ROLE && change.role().empty()) return Invalid("role name is empty");
   if (action > AuthChange::ACTION_ADD_ROLE && change.role().empty()) return ErrorFor(Detail::REASON_ROLE_NOT_FOUND);
-  if (action != AuthChange::ACTION_GRANT_PERMISSION) return std::nullopt;
+  if (action < AuthChange::ACTION_GRANT_PERMISSION) return std::nullopt;
   if (!change.has_permission()) return Invalid("permission not given");
   const v1::Permission& keys = change.permission();
   const bool is_valid =
       !keys.key().empty() || (!keys.first().empty() && (keys.end().empty() || keys.first() < keys.end()));
-  return is_valid ? std::nullopt : std::optional(Invalid("invalid auth management"));
+  if (is_valid) return std::nullopt;
+  return action == AuthChange::ACTION_GRANT_PERMISSION ? Invalid("invalid auth management")
+                                                       : ErrorFor(Detail::REASON_PERMISSION_NOT_GRANTED);
 }
 
 template <typename Request>

@@ -100,6 +100,20 @@ void ConvertRange(const pb::RangeRequest& request, v1::RangeRequest& native) {
   if (LimitOf(request) != 0) native.set_limit(LimitOf(request) + 1);
 }
 
+// The service checks a deferred read only when it runs, but a transaction needs the rights for both branches.
+kv::Denial CheckReadsOf(const pb::TxnRequest& txn, const kv::Rights& rights) {
+  for (const auto* list : {&txn.success(), &txn.failure()}) {
+    for (const pb::RequestOp& operation : *list) {
+      const pb::RangeRequest& range = operation.request_range();
+      const kv::Denial denial = operation.has_request_txn()
+                                    ? CheckReadsOf(operation.request_txn(), rights)
+                                    : rights.CheckRange(kv::Right::kRead, RangeFrom(range.key(), range.range_end()));
+      if (denial != kv::Denial::kNone) return denial;
+    }
+  }
+  return kv::Denial::kNone;
+}
+
 class TxnQuery : public std::enable_shared_from_this<TxnQuery> {
  public:
   TxnQuery(EtcdApi& api, LargeCallPtr<pb::TxnRequest, pb::TxnResponse> call, const TxnShape& shape)
@@ -235,7 +249,9 @@ void ServeTxn(EtcdApi& api, const LargeCallPtr<pb::TxnRequest, pb::TxnResponse>&
     return call->Fail(Verbatim(absl::StatusCode::kUnimplemented,
                                "a transaction that writes cannot read a past revision; read it in a separate request"));
   }
-  std::make_shared<TxnQuery>(api, call, shape)->Send();
+  const auto query = std::make_shared<TxnQuery>(api, call, shape);
+  if (shape.writes || !api.kv.access().is_enabled()) return query->Send();
+  api.kv.access().Require(call, std::bind_front(CheckReadsOf, std::cref(call->request())), [query] { query->Send(); });
 }
 
 }  // namespace decree::rpc::etcd

@@ -59,6 +59,7 @@ struct JsonRecord {
   std::string first_name;
 
   bool Has(const char* name) const { return members.contains(name); }
+  bool HasKey() const { return Has("key") || Has("key_base64"); }
   std::string Get(const char* name) const { return Has(name) ? members.at(name) : ""; }
 };
 
@@ -106,14 +107,16 @@ class JsonHandler final : public nlohmann::json_sax<nlohmann::json> {
     return is_open;
   }
   bool end_object() override {
-    const bool is_record = IsInRecord() && !(path_ == "{" && is_envelope_);
+    const bool is_record = IsInRecord() && !(path_ == "{" && is_envelope_ && !record_.HasKey());
     if (is_record) status_ = AddRecord();
     if (is_record && status_.ok()) ++input_.position;
+    if (is_record) record_ = {};
     path_.pop_back();
     return status_.ok();
   }
   bool start_array(size_t /*size*/) override {
-    return IsInList() ? Reject("it is not an object") : Open(path_ == "{" && name_ == "kvs" ? 'K' : '[');
+    return IsInList() ? Reject("it is not an object")
+                      : Open(path_ == "{" && name_ == "kvs" && !record_.HasKey() ? 'K' : '[');
   }
   bool end_array() override {
     path_.pop_back();
@@ -159,11 +162,11 @@ class JsonHandler final : public nlohmann::json_sax<nlohmann::json> {
   Status DetectFormat() {
     std::string& format = input_.options.format;
     const bool is_versioned = record_.Has("create_revision");
-    if (path_ == "{K{" || record_.Has("flags")) {
+    if (path_ == "{K{" || (path_ == "[{" && record_.Has("flags"))) {
       format = path_ == "{K{" ? "etcd" : "consul";
     } else if (is_versioned && record_.first_name == "key" && IsBase64(record_.Get("key"))) {
       return absl::InvalidArgumentError("the key may be base64; give --format etcd if it is, or else --format json");
-    } else if (!is_versioned && path_ == "[{" && IsBase64(record_.Get("value"))) {
+    } else if (!is_versioned && (path_ == "[{" || record_.Has("flags")) && IsBase64(record_.Get("value"))) {
       return absl::InvalidArgumentError(
           "the value may be base64; give --format consul if it is, or else --format json");
     } else if (is_versioned || !record_.Get("value").empty()) {
@@ -173,7 +176,7 @@ class JsonHandler final : public nlohmann::json_sax<nlohmann::json> {
   }
 
   Status AddRecord() {
-    if (!record_.Has("key") && !record_.Has("key_base64")) {
+    if (!record_.HasKey()) {
       return absl::InvalidArgumentError(
           "it has no \"key\"; to import an object that maps keys to values, pipe it through jq 'to_entries[]'");
     }
@@ -188,7 +191,7 @@ class JsonHandler final : public nlohmann::json_sax<nlohmann::json> {
       input_.WarnOnce(StrCat("the key has a lease, but is imported without one and will not expire",
                              format == "etcd" ? "; `decree mirror` copies leases" : ""));
     }
-    if (is_set("flags")) input_.WarnOnce("the key has Consul flags, which are not imported");
+    if (is_set("flags") && format == "consul") input_.WarnOnce("the key has Consul flags, which are not imported");
     ASSIGN_OR_RETURN(std::string key, BytesOf(record_, "key", format == "etcd"));
     ASSIGN_OR_RETURN(std::string value, BytesOf(record_, "value", format == "etcd" || format == "consul"));
     return input_.Add(std::move(key), std::move(value));

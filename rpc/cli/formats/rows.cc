@@ -16,6 +16,7 @@ namespace decree::rpc::cli {
 namespace {
 
 constexpr size_t kColumnsMax = 16'384;
+constexpr char kNoEscapesFlags[] = "--format csv --separator '\\t' keeps backslashes";
 constexpr char kRowTooLong[] = "it has more bytes than any key and value can have";
 constexpr char kExtraColumnFlags[] =
     "--extra-columns drop ignores them, and --extra-columns keep adds them to the value";
@@ -26,13 +27,22 @@ bool IsCsvComment(std::string_view line, char separator) {
   return line.starts_with("# ") || (line.starts_with('#') && line.find(separator) == std::string_view::npos);
 }
 
-bool NamesColumns(std::string_view key, std::string_view value) {
-  const auto is_one_of = [](std::string_view text, std::initializer_list<std::string_view> names) {
-    std::string name = absl::AsciiStrToLower(std::string(text.substr(0, 16)));
-    std::erase_if(name, [](char byte) { return byte == '"' || byte == ' '; });
-    return std::ranges::find(names, name) != names.end();
-  };
-  return is_one_of(key, {"key", "keys", "name", "path"}) && is_one_of(value, {"value", "values", "val", "data"});
+bool IsColumnName(std::string_view text, std::initializer_list<std::string_view> names) {
+  std::string name = absl::AsciiStrToLower(std::string(text.substr(0, 16)));
+  std::erase_if(name, [](char byte) { return byte == '"' || byte == ' '; });
+  return std::ranges::find(names, name) != names.end();
+}
+
+// Such as C:\new, which an export would write as C:\\new.
+bool HasWindowsPath(std::string_view text) {
+  const size_t colon = text.find(":\\");
+  return colon != std::string_view::npos && colon > 0 && absl::ascii_isupper(text[colon - 1]) &&
+         (colon == 1 || !absl::ascii_isalnum(text[colon - 2])) && !text.substr(colon).starts_with(":\\\\");
+}
+
+StatusOr<std::string> UnescapeField(std::string_view text) {
+  StatusOr<std::string> bytes = Unescape(text);
+  return bytes.ok() ? bytes : absl::InvalidArgumentError(StrCat(bytes.status().message(), "; ", kNoEscapesFlags));
 }
 
 // Applies the rules for headers, extra columns and encodings to the rows of a table.
@@ -53,8 +63,8 @@ class Table {
     }
     if (choice.empty() ? is_literal_ : choice == "keep") value += extra;
     if (is_literal_) {
-      ASSIGN_OR_RETURN(key, Unescape(key));
-      ASSIGN_OR_RETURN(value, Unescape(value));
+      ASSIGN_OR_RETURN(key, UnescapeField(key));
+      ASSIGN_OR_RETURN(value, UnescapeField(value));
     }
     return input_.Add(std::move(key), std::move(value));
   }
@@ -72,12 +82,16 @@ class Table {
  private:
   bool IsHeader(std::string_view key, std::string_view value) {
     if (input_.options.has_header.has_value()) return *input_.options.has_header;
-    if (!NamesColumns(key, value)) return false;
-    input_.WarnOnce(is_literal_ ? "it looks like a header row, but is imported as a key; --header skips it, and "
-                                  "--no-header silences this warning"
-                                : "it is skipped as a header row; --no-header imports it, and --header silences this "
-                                  "warning");
-    return !is_literal_;
+    const bool names_key = IsColumnName(key, {"key", "keys", "name", "path"});
+    const bool names_value = IsColumnName(value, {"value", "values", "val", "data"});
+    if (!IsColumnName(key, {"key", "name"}) && !IsColumnName(value, {"value"}) && !(names_key && names_value))
+      return false;
+    const bool skips = !is_literal_ && names_key && names_value;
+    input_.WarnOnce(!skips ? "it looks like a header row, but is imported as a key; --header skips it, and "
+                             "--no-header silences this warning"
+                           : "it is skipped as a header row; --no-header imports it, and --header silences this "
+                             "warning");
+    return skips;
   }
 
   ImportInput& input_;
@@ -111,6 +125,8 @@ class ExportFrame {
 
 void WarnOfDoubtfulRow(ImportInput& input, std::string_view key, std::string_view value) {
   if (IsBlank(key)) input.WarnOnce("the key consists of blanks");
+  if (input.options.format.empty() && (HasWindowsPath(key) || HasWindowsPath(value)))
+    input.WarnOnce(StrCat("the backslashes of a Windows path are read as escapes; ", kNoEscapesFlags));
   if (input.options.is_quoted.has_value()) return;
   if (key.starts_with('"') || value.starts_with('"')) {
     input.WarnOnce(
@@ -126,7 +142,8 @@ void WarnOfDoubtfulRow(ImportInput& input, std::string_view key, std::string_vie
 Status MissingSeparator(const std::string& separator) {
   if (separator != "\t") return absl::InvalidArgumentError(StrCat("it is not of the form KEY", separator, "VALUE"));
   return absl::InvalidArgumentError(
-      "it is not of the form KEY<TAB>VALUE; for other files, see --format and --separator");
+      "it is not of the form KEY<TAB>VALUE; for other tables, see --separator; from etcd, import the output of "
+      "`etcdctl get -w json`, or use `decree mirror`");
 }
 
 // Collects the fields that libcsv reports, one row at a time.
@@ -206,7 +223,8 @@ Status ReadQuotedRows(ImportInput& input) {
     if (!line.has_value())
       return rows.row_bytes == 0 ? OkStatus() : absl::InvalidArgumentError("a quote is not closed");
     if (rows.row_bytes == 0 && (IsBlank(line->text) || IsCsvComment(line->text, separator)) && !line->is_cut) continue;
-    const std::string bytes = line->text + (line->end.empty() ? "\n" : line->end);
+    const char* const mark = line->had_mark && rows.row_bytes > 0 ? "\xef\xbb\xbf" : "";  // within quotes
+    const std::string bytes = mark + line->text + (line->end.empty() ? "\n" : line->end);
     rows.row_bytes += bytes.size();
     if (line->is_cut || rows.row_bytes > kLineBytesMax)
       return absl::InvalidArgumentError(StrCat(kRowTooLong, line->is_cut ? "" : ", or a quote is not closed"));

@@ -181,8 +181,9 @@ class GrpcEtcdSource final : public EtcdSource {
   Status Explain(const grpc::Status& status, bool may_pass) const {
     const std::string reason = Escape(ReasonOf(status));
     if (may_pass) {
-      return absl::UnavailableError(StrCat("etcd: ", options_.endpoints[current_], ": ", reason,
-                                           "; check --from-etcd, --etcd-cacert and --etcd-cert"));
+      return absl::UnavailableError(
+          StrCat("etcd: ", options_.endpoints[current_], ": ", reason,
+                 "; check that this is etcd's client port, and with TLS --etcd-cacert and --etcd-cert"));
     }
     const bool is_denied = status.error_code() == grpc::PERMISSION_DENIED ||
                            status.error_code() == grpc::INVALID_ARGUMENT ||

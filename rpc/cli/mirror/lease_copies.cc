@@ -72,14 +72,16 @@ Status LeaseCopies::RevokeIfEnded(uint64_t lease) {
 }
 
 Status LeaseCopies::Update() {
-  ASSIGN_OR_RETURN(const auto listed, etcd_.Call<etcdserverpb::LeaseLeasesResponse>(
-                                          "Lease/LeaseLeases", etcdserverpb::LeaseLeasesRequest()));
+  auto listed = etcd_.Call<etcdserverpb::LeaseLeasesResponse>("Lease/LeaseLeases", etcdserverpb::LeaseLeasesRequest());
+  // A user who can read only the prefix must ask about each lease.
+  if (absl::IsPermissionDenied(listed.status()) && !copies_all_) listed = etcdserverpb::LeaseLeasesResponse();
+  RETURN_IF_ERROR(listed.status());
   std::set<uint64_t> unlisted;
   {
     const std::lock_guard lock(mutex_);
     for (const auto& [lease, copy] : copies_) unlisted.insert(unlisted.end(), lease);
   }
-  for (const etcdserverpb::LeaseStatus& lease : listed.leases()) {
+  for (const etcdserverpb::LeaseStatus& lease : listed->leases()) {
     if (unlisted.erase(lease.id()) == 0 && copies_all_) RETURN_IF_ERROR(Ensure(lease.id()));
   }
   for (const uint64_t lease : unlisted) RETURN_IF_ERROR(RevokeIfEnded(lease));

@@ -24,6 +24,8 @@ using Verdict = MirrorComparison::Verdict;
 using std::chrono::steady_clock;
 
 constexpr int kFinishPassesMax = 5;
+// For so long etcd must not change, so that a forgotten writer is noticed.
+constexpr Duration kQuietTime = Seconds(3);
 constexpr size_t kDifferencesListedMax = 20;
 
 // Linearizable. Also checks the right to read the keys.
@@ -70,15 +72,20 @@ class EtcdMirror {
   }
 
   Status Finish() {
+    bool has_waited = false;
     for (int pass = 0; pass < kFinishPassesMax; ++pass) {
+      const auto quiet_until = steady_clock::now() + kQuietTime;
       const StatusOr<uint64_t> written = Copy();
       if (absl::IsAborted(written.status())) continue;
       RETURN_IF_ERROR(written.status());
-      ASSIGN_OR_RETURN(const etcdserverpb::ResponseHeader now, EtcdHeader(etcd_, job_.prefix));
-      // Outside a prefix, etcd may stay in use.
-      const bool is_still =
-          now.revision() == static_cast<int64_t>(applied_) || (!job_.prefix.empty() && pass > 0 && *written == 0);
-      if (!is_still) continue;
+      // Outside a prefix etcd may stay in use, so only a pass without differences shows that the keys are quiet.
+      if (job_.prefix.empty() || !has_waited || *written != 0) {
+        std::this_thread::sleep_until(quiet_until);
+        has_waited = true;
+        ASSIGN_OR_RETURN(const etcdserverpb::ResponseHeader now, EtcdHeader(etcd_, job_.prefix));
+        if (now.revision() != static_cast<int64_t>(applied_)) continue;
+      }
+      RETURN_IF_ERROR(target_.Flush());
       RETURN_IF_ERROR(CopyUsersAndRoles(etcd_, client_, output_));
       RETURN_IF_ERROR(target_.Release());
       Report({{"state", "finished"}, {"revision", applied_}},
@@ -262,7 +269,7 @@ StatusOr<int> RunMirrorJob(Client& client, const Output& output, const MirrorJob
   const Status status = job.finishes ? mirror.Finish() : mirror.Follow();
   mirror.EndLagLine();
   if (job.finishes || !absl::IsAlreadyExists(status)) RETURN_IF_ERROR(status);
-  if (!status.ok()) Warn(output, std::string(status.message()));
+  if (!status.ok() && !output.json) std::cout << status.message() << '\n';
   return kDone;
 }
 

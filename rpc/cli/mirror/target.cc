@@ -1,6 +1,7 @@
 #include "rpc/cli/mirror/target.h"
 
 #include <random>
+#include <set>
 #include <sstream>
 
 #include "decree/range_reader.h"
@@ -17,7 +18,7 @@ constexpr size_t kPendingBytesMax = 4 << 20;
 // Leaves space for the marker, twice.
 constexpr size_t kOperationBytesMax = kv::kTransactionBytesMax - (64 << 10);
 
-Status TakenOver() { return absl::AlreadyExistsError("another `decree mirror` has taken over"); }
+Status TakenOver() { return absl::AlreadyExistsError("another `decree mirror` has finished or taken over"); }
 
 Status ForeignWrite(const std::string& key) {
   return absl::FailedPreconditionError(
@@ -66,7 +67,8 @@ Status MirrorTarget::CheckUnused(const v1::GetResponse& marker) {
     if (key.empty()) return OkStatus();
     return absl::FailedPreconditionError(
         found.source.empty()
-            ? StrCat("the target must be empty, but has the key ", Escape(key), "; mirror into a new cluster")
+            ? StrCat("the target must be empty, but has the key ", Escape(key),
+                     "; mirror into a new cluster. After --finish, only --verify works")
             : StrCat("the target mirrors ", Escape(found.source), ", not ", marker_.source,
                      "; give the same --from-etcd and --prefix as before, or mirror into a new cluster"));
   }
@@ -104,12 +106,16 @@ Status MirrorTarget::Claim(uint64_t etcd_revision) {
 Status MirrorTarget::Write(std::vector<v1::TxnOperation> operations, uint64_t applied) {
   v1::TxnRequest request;
   size_t bytes = 0;
+  std::set<std::string> keys;  // A revision of etcd may delete a key and put it again.
   for (v1::TxnOperation& operation : operations) {
     const size_t more = operation.ByteSizeLong() + 8;
-    if (request.then_size() + size_t{1} == kv::kOperationsMax || bytes + more > kOperationBytesMax) {
+    const std::string& key = operation.has_put() ? operation.put().key() : operation.delete_().key();
+    if (keys.size() + 1 == kv::kOperationsMax || bytes + more > kOperationBytesMax || keys.contains(key)) {
       RETURN_IF_ERROR(Start(std::exchange(request, {}), 0));
       bytes = 0;
+      keys.clear();
     }
+    keys.insert(key);
     bytes += more;
     *request.add_then() = std::move(operation);
   }

@@ -10,6 +10,12 @@
 namespace decree::rpc::cli {
 namespace {
 
+std::string KeysOf(v1::Permission permission) {
+  permission.clear_read();
+  permission.clear_write();
+  return permission.SerializeAsString();
+}
+
 class UserCopier {
  public:
   UserCopier(EtcdSource& etcd, Client& client, const Output& output, v1::GetAuthResponse present)
@@ -22,15 +28,20 @@ class UserCopier {
     const auto found = std::ranges::find(present_.roles(), name, &v1::Role::name);
     if (found == present_.roles().end()) RETURN_IF_ERROR(Change(Request::ACTION_ADD_ROLE, "", name));
     if (name == "root") return OkStatus();
+    // etcd may hold several grants for the same keys.
     std::map<std::string, v1::Permission> wanted;
     for (const etcdserverpb::Permission& permission : original.perm())
-      wanted[FromEtcd(permission).SerializeAsString()] = FromEtcd(permission);
+      wanted[KeysOf(FromEtcd(permission))].MergeFrom(FromEtcd(permission));
     for (const v1::Permission& held :
          (found == present_.roles().end() ? v1::Role::default_instance() : *found).permissions()) {
-      if (wanted.erase(held.SerializeAsString()) == 0)
+      const auto same = wanted.find(KeysOf(held));
+      if (same == wanted.end()) {
         RETURN_IF_ERROR(Change(Request::ACTION_REVOKE_PERMISSION, "", name, &held));
+      } else if (same->second.read() == held.read() && same->second.write() == held.write()) {
+        wanted.erase(same);
+      }
     }
-    for (const auto& [bytes, permission] : wanted)
+    for (const auto& [keys, permission] : wanted)
       RETURN_IF_ERROR(Change(Request::ACTION_GRANT_PERMISSION, "", name, &permission));
     return OkStatus();
   }
@@ -44,7 +55,8 @@ class UserCopier {
     if (copy.name().empty()) RETURN_IF_ERROR(Change(Request::ACTION_ADD_USER, name, ""));
     if (!copy.has_password()) without_password_.push_back(Escape(name));
     for (const std::string& role : copy.roles()) {
-      if (role != "root" && std::ranges::count(original.roles(), role) == 0)
+      const bool is_needed = role == "root" && (name == "root" || name == present_.caller());
+      if (!is_needed && std::ranges::count(original.roles(), role) == 0)
         RETURN_IF_ERROR(Change(Request::ACTION_REVOKE_ROLE, name, role));
     }
     for (const std::string& role : original.roles()) {

@@ -6,8 +6,8 @@
 
 namespace decree::rpc::cli {
 
-// Gives the users and roles of etcd the same roles and permissions in Decree, except that no user loses the role root.
-// Prints warnings for what cannot be copied, and for what is left to do.
+// Gives the users and roles of etcd the same roles and permissions in Decree, except that root and the caller keep the
+// role root. Prints warnings for what cannot be copied, and for what is left to do.
 Status CopyUsersAndRoles(EtcdSource& etcd, Client& client, const Output& output);
 
 }  // namespace decree::rpc::cli

@@ -3,6 +3,7 @@
 #include <memory>
 
 #include "rpc/cli/leases.h"
+#include "rpc/cli/line_format.h"
 #include "rpc/cli/locks.h"
 #include "rpc/cli/recipes.h"
 #include "rpc/cli/syntax/arguments.h"
@@ -114,6 +115,8 @@ const CLI::Option* AddGuardedCommand(CLI::App& command, const char* without = "h
 }
 
 void SetJob(Arguments& arguments, const LockJob& job, RunJob run) {
+  const bool only_reads = run == WaitAtBarrier || run == PrintQueueSize || run == ListGroup || run == WatchGroup;
+  arguments.output.needed_rights = StrCat(only_reads ? "read" : "readwrite", " on the prefix ", Escape(job.name), "/");
   arguments.has_session = true;
   arguments.run = [&arguments, job, run](Client& client) { return run(client, arguments.output, job); };
 }

@@ -38,7 +38,7 @@ For an absent key all numeric fields are 0 and every value comparison fails. A n
 if the value is not a whole number. A key may be written only once. If an operation breaks a bound or
 limit, nothing changes. A put --if-absent of an existing key does nothing and the other operations still
 run; use `if missing` to stop them. The exit code is 4 if the whole transaction is one if and its
-comparison fails.whole transaction is one if and its comparison fails.
+comparison fails.
 
 Errors count from 1. "operation 3" is the third operation started, counting nested ifs. "then 2" is the
 second operation of an if or of the whole transaction, and "otherwise 2" the second of an else.)";

@@ -12,7 +12,7 @@ namespace decree {
 namespace {
 
 // The key NAME/round holds the highest create revision among the members that have passed. Returns that number if the
-// caller is one of them. Otherwise starts the next round if it is complete, and returns 0.
+// caller is one of them. Otherwise returns 0. First starts the next round if it is complete.
 StatusOr<uint64_t> PassedRound(Client& client, const std::string& name, uint32_t count, const rpc::PrefixFollower& keys,
                                const v1::KeyValue& own) {
   const std::string round_key = name + "/round";
@@ -30,11 +30,14 @@ StatusOr<uint64_t> PassedRound(Client& client, const std::string& name, uint32_t
     return absl::FailedPreconditionError("others wait with another count; all members must give the same");
   std::erase_if(waiting, [&own](const v1::KeyValue* member) { return member->value() != own.value(); });
   if (waiting.size() < count) return 0;
+  passed = waiting[count - 1]->create_revision();
   const Result<v1::TxnResponse> started =
       client.Txn({Subject::Key(round_key).mod_revision() == (round == nullptr ? 0 : round->mod_revision())},
-                 Operations().Put(round_key, StrCat(waiting[count - 1]->create_revision())));
+                 Operations().Put(round_key, StrCat(passed)), Operations().Get(round_key));
   if (!started.ok()) return rpc::AsRequestError(started.status());
-  return 0;
+  // The caller may have no time left to wait for the event.
+  if (!started->succeeded() && !absl::SimpleAtoi(started->results(0).get().kv().value(), &passed)) return 0;
+  return own.create_revision() <= passed ? passed : 0;
 }
 
 Status BarrierError(const Status& error) { return rpc::Reworded(error, StrCat("barrier: ", error.message())); }

@@ -34,8 +34,9 @@ Result<Group::Members> Group::Next(const CallOptions& options) {
   RETURN_IF_ERROR(rpc::CheckRecipeName("group", name_));
   RETURN_IF_ERROR(keys_->Advance(rpc::WaitDeadlineOf(options), options.stop));
   Members members;
-  for (const auto& [key, record] : keys_->keys())
-    members.emplace_hint(members.end(), key.substr(name_.size() + 1), record.value());
+  for (const auto& [key, record] : keys_->keys()) {
+    if (record.lease() != 0) members.emplace_hint(members.end(), key.substr(name_.size() + 1), record.value());
+  }
   return members;
 }
 

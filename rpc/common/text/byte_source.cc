@@ -1,6 +1,7 @@
 #include "rpc/common/text/byte_source.h"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <array>
@@ -12,7 +13,11 @@ namespace decree::rpc {
 StatusOr<std::unique_ptr<FileSource>> FileSource::Open(const std::string& path) {
   const int file = path == "-" ? fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0) : open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (file < 0) return absl::ErrnoToStatus(errno, "cannot be read");
-  return std::unique_ptr<FileSource>(new FileSource(file));
+  std::unique_ptr<FileSource> source(new FileSource(file));
+  struct stat kind {};
+  if (path != "-" && fstat(file, &kind) == 0 && S_ISDIR(kind.st_mode))
+    return absl::ErrnoToStatus(EISDIR, "cannot be read");
+  return source;
 }
 
 FileSource::~FileSource() { close(file_); }

@@ -80,7 +80,9 @@ Status TextReader::Fill() {
 
 Status TextReader::Peek() {
   // A pipe may pause after its first line.
-  const auto has_line = [this] { return buffer_.ends_with('\n') && buffer_.find('\0') == std::string::npos; };
+  const auto has_line = [this] {
+    return buffer_.size() > 1 && buffer_.ends_with('\n') && buffer_.find('\0') == std::string::npos;
+  };
   while (!is_at_end_ && buffer_.size() < 16 && !has_line()) RETURN_IF_ERROR(Fill());
   return OkStatus();
 }
@@ -137,8 +139,8 @@ StatusOr<std::optional<TextLine>> TextReader::Next() {
   while (!line.is_cut && length > 0 && rest[length - 1] == '\r') --length;
   line.end = rest.substr(length);
   // Joined files have a mark at the start of each part.
-  const bool has_mark = !std::exchange(is_within_line_, line.is_cut) && rest.starts_with(kUtf8Mark);
-  line.text = rest.substr(0, length).substr(has_mark ? kUtf8Mark.size() : 0);
+  line.had_mark = !std::exchange(is_within_line_, line.is_cut) && rest.starts_with(kUtf8Mark);
+  line.text = rest.substr(0, length).substr(line.had_mark ? kUtf8Mark.size() : 0);
   if (!line.is_cut) ++number_;
   return line;
 }

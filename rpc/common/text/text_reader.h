@@ -17,9 +17,10 @@ namespace decree::rpc {
 
 struct TextLine {
   std::string text;
-  std::string end;      // the bytes that ended it; empty at the end of the input
-  uint64_t number = 0;  // from 1
-  bool is_cut = false;  // It exceeds the limit, and the next one continues it.
+  std::string end;        // the bytes that ended it; empty at the end of the input
+  uint64_t number = 0;    // from 1
+  bool had_mark = false;  // A byte order mark was removed from its start.
+  bool is_cut = false;    // It exceeds the limit, and the next one continues it.
 };
 
 class TextReader {

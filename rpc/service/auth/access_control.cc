@@ -116,11 +116,11 @@ void AccessControl::RequireCurrent(const AnyCallPtr& call, const RightsCheck& ch
 void AccessControl::RequireLeases(const AnyCallPtr& call, kv::Right right, const std::vector<uint64_t>& leases,
                                   const Then& then) {
   if (!is_enabled()) return then();
-  Require(call, NeedsUser(), [=, this] { CheckLeases(call, right, leases, then, /*is_current=*/false); });
+  RequireCurrent(call, NeedsUser(), [=, this] { CheckLeases(call, right, leases, then); });
 }
 
 void AccessControl::CheckLeases(const AnyCallPtr& call, kv::Right right, const std::vector<uint64_t>& leases,
-                                const Then& then, bool is_current) {
+                                const Then& then) {
   const v1::Principal principal = PrincipalOf(call->Identity());
   std::vector<uint64_t> with_keys = leases;
   std::ranges::sort(with_keys);
@@ -135,9 +135,8 @@ void AccessControl::CheckLeases(const AnyCallPtr& call, kv::Right right, const s
   lookups_.Run([denial, view = machine_.view(), table = machine_.auth(), principal, right,
                 with_keys] { *denial = CheckKeysOfLeases(*view, kv::Rights(*table, principal), right, with_keys); },
                [=, this] {
-                 if (*denial == kv::Denial::kNone) return then();
-                 if (is_current) return call->Fail(DenialOf(*denial, principal.user(), "a key of the lease"));
-                 AfterRefresh(call, [=, this] { CheckLeases(call, right, with_keys, then, /*is_current=*/true); });
+                 *denial == kv::Denial::kNone ? then()
+                                              : call->Fail(DenialOf(*denial, principal.user(), "a key of the lease"));
                });
 }
 
@@ -147,7 +146,7 @@ void AccessControl::RequireWrite(const AnyCallPtr& call, const std::shared_ptr<v
   Require(call, check, [this, call, command, then] {
     *command->mutable_principal() = PrincipalOf(call->Identity());
     const std::vector<uint64_t> leases = LeasesNamedBy(*command);
-    leases.empty() ? then() : CheckLeases(call, kv::Right::kWrite, leases, then, /*is_current=*/false);
+    leases.empty() ? then() : RequireLeases(call, kv::Right::kWrite, leases, then);
   });
 }
 

@@ -59,7 +59,8 @@ class AccessControl {
   void Require(const AnyCallPtr& call, const RightsCheck& check, const Then& then);
   // Always checks a current state, for a request that nothing checks again.
   void RequireCurrent(const AnyCallPtr& call, const RightsCheck& check, const Then& then);
-  // Needs the right on every key that is attached to these leases.
+  // Needs the right on every key that is attached to these leases. Checks a current state, because applying a
+  // renewal or attaching a key does not check the lease's other keys again.
   void RequireLeases(const AnyCallPtr& call, kv::Right right, const std::vector<uint64_t>& leases, const Then& then);
   // Also sets the command's principal.
   void RequireWrite(const AnyCallPtr& call, const std::shared_ptr<v1::Command>& command, const Then& then);
@@ -68,8 +69,7 @@ class AccessControl {
   void Refresh(Duration time_left, const std::function<void(const std::optional<Failure>&)>& done);
 
  private:
-  void CheckLeases(const AnyCallPtr& call, kv::Right right, const std::vector<uint64_t>& leases, const Then& then,
-                   bool is_current);
+  void CheckLeases(const AnyCallPtr& call, kv::Right right, const std::vector<uint64_t>& leases, const Then& then);
   void AfterRefresh(const AnyCallPtr& call, const Then& then);
 
   kv::StateMachine& machine_;

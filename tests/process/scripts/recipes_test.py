@@ -93,6 +93,8 @@ class Barriers(RecipeTest):
         self.assertEqual([waiter.wait(60) for waiter in waiters], [0, 0])
 
     def test_a_double_barrier_counts_only_live_members(self):
+        self.assertEqual(self.code("barrier", "enter", "alone", "--count=1", "--wait=0", "--", "true"), 0)
+
         def enter(name):
             script = f"echo {name} >>entered; until [ -e finish-{name} ]; do sleep 0.05; done"
             return self.launch(name, "barrier", "enter", "b", "--count=3", "--ttl=5s", "--", "sh", "-c", script)

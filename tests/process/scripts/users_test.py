@@ -179,6 +179,7 @@ class Rules(WithUsers):
             ("KV/Put", {"key": b"w/k", "prev_kv": True}),
             ("KV/DeleteRange", {**prefix(b"w/"), "prev_kv": True}),
             ("KV/DeleteRange", {"key": b"w/", "range_end": b"x"}),
+            ("decree.v1.KV/DeleteRange", {"prefix": b"w/", "partial": True, "keys_max": 1}),
             ("decree.v1.KV/Add", {"key": b"w/k"}),
             ("decree.v1.KV/PutIfAbsent", {"key": b"w/k"}),
             ("decree.v1.KV/Put", {"key": b"w/k", "header": {"guard": {"key": b"w/k"}}}),
@@ -210,6 +211,20 @@ class Users(WithUsers):
                 {wire.error(method, **NAMED) for method in ("KV/Range", "KV/Put")}, {"etcdserver: permission denied"}
             )
             self.assertIn("permission denied", watch.receive().cancel_reason)
+
+    def test_a_node_that_lags_enforces_the_rights_on_leases(self):
+        self.start_with_users(*STEADY_LEADER, count=3)
+        self.root("role", "grant", "nobody", "write", "--prefix=own/")
+        follower = self.leader() % 3 + 1
+        root, wire = self.wire("root", self.leader()), self.wire("nobody", follower)
+        for method, field, fields in [("KV/Put", "lease", {"key": b"own/k"}), ("Lease/LeaseKeepAlive", "ID", {})] * 2:
+            lease = root.call("Lease/LeaseGrant", TTL=600).ID
+            wire.call("Lease/LeaseKeepAlive", ID=lease)
+            self.nodes[follower].send_signal(signal.SIGSTOP)
+            root.call("KV/Put", lease=lease, **NAMED)
+            call = wire.start(method, **fields, **{field: lease})
+            self.nodes[follower].send_signal(signal.SIGCONT)
+            self.assertRaisesRegex(grpc.RpcError, "permission denied", next, call)
 
     def test_a_token_ends_with_its_password_and_its_user_but_not_with_a_crash(self):
         self.start_with_users()

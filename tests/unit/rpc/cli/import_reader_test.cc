@@ -96,6 +96,8 @@ TEST(ImportReaderTest, KeepsTheBytesOfValues) {
   ExpectClean("{\"a\"}\t,;\n", "{\"a\"}=,;;");
   ExpectClean("a,\"x,\"\"y\"\"\n\n# z\"\n#b, \\t\n", "a=x,\"y\"\n\n# z;#b= \\t;");
   ExpectClean("a,{\"x\":1,\"y\":2}\n", "a={\"x\":1,\"y\":2};", {.is_quoted = false, .extra_columns = "keep"});
+  ExpectClean("a,\"1\n\xef\xbb\xbfz\"\n", "a=1\n\xef\xbb\xbfz;");
+  ExpectClean(R"({"header":"h","key":"a","value":"1","exported":true})", "a=1;");
   ExpectClean("a,\xe9\n", "a=\xc3\xa9;", {.encoding = "windows-1252"});
 }
 
@@ -109,6 +111,8 @@ TEST(ImportReaderTest, WarnsOfDoubtfulLinesAndNamesTheFlag) {
   expect("key\tvalue\na\t1\n", "key=value;a=1;", "--header", {.has_header = true}, "a=1;");
   expect("Key,Value\na,1\n", "a=1;", "--no-header", {.has_header = false}, "Key=Value;a=1;");
   expect("\"a\"\t\"1\"\n", "\"a\"=\"1\";", "--quoted", {.is_quoted = true}, "a=1;");
+  expect("Setting,Value\na,1\n", "Setting=Value;a=1;", "--header", {.has_header = true}, "a=1;");
+  expect("a\tC:\\new\n", "a=C:\new;", "--format csv", {.format = "csv", .separator = "\t"}, "a=C:\\new;");
   expect("a\t1\tremark\n", "a=1\tremark;", "--extra-columns", {.extra_columns = "drop"}, "a=1;");
   EXPECT_THAT(ReadAll(R"({"kvs":[{"key":"YQ==","lease":7}],"more":true})").warnings,
               testing::AllOf(HasSubstr("lease"), HasSubstr("--limit"), HasSubstr("--keys-only")));
@@ -123,6 +127,7 @@ TEST(ImportReaderTest, RejectsAmbiguousInputAndNamesTheFlag) {
   expect("a,1,2\n", "--extra-columns", {.extra_columns = "keep"}, "a=1,2;");
   expect("a,5\"\n", "--no-quoted", {.is_quoted = false}, "a=5\";");
   expect("a,\xe9\n", "--encoding", {.encoding = "utf-8"}, "a=\xe9;");
+  expect(R"({"key":"a","value":"blue","flags":0})", "--format json", {.format = "json"}, "a=blue;");
   expect(R"([{"key":"a","value":"MQ=="}])", "--format consul", {.format = "consul"}, "a=1;");
   expect(R"({"key":"YQ==","create_revision":2,"value":"MQ=="})", "--format etcd", {.format = "etcd"}, "a=1;");
 }
