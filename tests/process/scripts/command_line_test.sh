@@ -401,9 +401,9 @@ expect 2 decree count --range a b --range c d && says "more than once"
 expect 0 decree count a --timeout 500 && says "has no unit and is read as 8m20s"
 
 # ---- Upgrades ----
-expect 0 decree upgrade finish --dry-run && says "Nothing was changed" && says "speaks feature level 7"
-expect 0 decree upgrade finish && says "Every member speaks feature level 7"
-expect 0 decree upgrade finish --json && says '"feature_level":7'
+expect 0 decree upgrade finish --dry-run && says "Nothing was changed" && says "speaks feature level 8"
+expect 0 decree upgrade finish && says "Every member speaks feature level 8"
+expect 0 decree upgrade finish --json && says '"feature_level":8'
 expect 2 decree upgrade
 
 # ---- One command takes one slot of the log ----

@@ -28,7 +28,7 @@ offers() {  # EXPECTED WORD...
 
 offers put pu
 offers "cas" --endpoints 10.0.0.1 : 7001 ca
-offers --from-line import --f
+offers --from-line import --fr
 offers "kept.toml keys.txt" import ke
 offers "keys.txt" export keys
 offers "linearizable quorum stale bounded= at-least=" get colour --read ""

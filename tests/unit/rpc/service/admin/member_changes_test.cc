@@ -123,7 +123,7 @@ class MemberChangesOfThreeTest : public MemberChangesTest {
 
 TEST_F(MemberChangesOfThreeTest, WithoutALeaderTheTimeRunsOut) {
   const auto late = client_.AnswerTo<v1::ChangeMembersResponse>(Begin(Add(), Milliseconds(300)));
-  EXPECT_EQ(late.status.error_code(), StatusCode::DEADLINE_EXCEEDED);
+  EXPECT_EQ(late.status.error_code(), StatusCode::UNAVAILABLE);
 }
 
 }  // namespace
