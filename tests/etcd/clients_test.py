@@ -14,7 +14,7 @@ from pathlib import Path
 
 import etcd3
 import mirror_test
-from local_cluster import STEADY_LEADER, ClusterTest, fetch, wait_for
+from local_cluster import STEADY_LEADER, TOP, ClusterTest, fetch, wait_for
 from peer_proxy import PeerProxy
 
 TOOLS = Path(os.environ["TOOLS"])
@@ -34,11 +34,15 @@ class ClientTest(ClusterTest):
 
 
 class Libraries(ClientTest):
-    USER = PASSWORD = None
-
     def setUp(self):
         super().setUp()
-        self.start_cluster(*STEADY_LEADER)
+        self.start_cluster(*STEADY_LEADER, *self.node_flags())
+
+    def node_flags(self):
+        return []
+
+    def python_options(self):
+        return {}
 
     def check_etcdctl(self, program):
         def etcdctl(words, **options):
@@ -87,7 +91,7 @@ class Libraries(ClientTest):
         )
 
     def test_python(self):
-        client = etcd3.client("127.0.0.1", self.port + 1, timeout=60, user=self.USER, password=self.PASSWORD)
+        client = etcd3.client("127.0.0.1", self.port + 1, timeout=60, **self.python_options())
         self.addCleanup(client.close)
         events, cancel = client.watch_prefix("p/")
         lease = client.lease(600)
@@ -110,6 +114,15 @@ class LibrariesWithAuthentication(Libraries):
         etcdctl = ["/usr/bin/etcdctl", f"--endpoints={self.endpoints()}"]
         for words in ("user add root:secret", "user grant-role root root", "auth enable"):
             self.execute(*etcdctl, *words.split())
+
+    def node_flags(self):
+        for words in [["init"], ["node", "node", "127.0.0.1"]]:
+            self.execute(TOP / "deploy/certs.sh", self.work, *words)
+        return [f"--client-cert={self.work}/node.crt", f"--client-key={self.work}/node.key", "--client-tls=allow"]
+
+    def python_options(self):
+        """This client sends a token only over TLS."""
+        return {"user": self.USER, "password": self.PASSWORD, "ca_cert": self.work / "ca.crt"}
 
     def environment(self, **more):
         return super().environment(ETCDCTL_USER=self.USER, ETCDCTL_PASSWORD=self.PASSWORD, **more)

@@ -15,6 +15,7 @@
 namespace decree::rpc::cli {
 namespace {
 
+constexpr uint64_t kTitleRowsMax = 8;
 constexpr size_t kColumnsMax = 16'384;
 constexpr char kNoEscapesFlags[] = "--format csv --separator '\\t' keeps backslashes";
 constexpr char kRowTooLong[] = "it has more bytes than any key and value can have";
@@ -54,7 +55,8 @@ class Table {
 
   // `extra` is the rest of the row, with its separators.
   Status Add(std::string key, std::string value, std::string_view extra) {
-    if (std::exchange(is_first_, false) && IsHeader(key, value)) return OkStatus();
+    if (++rows_ == 1 && IsHeader(key, value)) return OkStatus();
+    if (rows_ <= kTitleRowsMax && !input_.options.has_header.has_value()) WarnOfLayout(key, value);
     const std::string& choice = input_.options.extra_columns;
     if (choice.empty() && !extra.empty() && is_literal_) {
       input_.WarnOnce(StrCat("there are extra columns, which become part of the value; ", kExtraColumnFlags));
@@ -80,6 +82,15 @@ class Table {
   }
 
  private:
+  void WarnOfLayout(std::string_view key, std::string_view value) {
+    if (IsColumnName(key, {"value"}) && IsColumnName(value, {"key", "name"}))
+      input_.WarnOnce("the columns seem to be swapped; the first one is imported as the key");
+    if (rows_ > 1 && IsColumnName(key, {"key", "name"}) && IsColumnName(value, {"value"}))
+      input_.WarnOnce(
+          "it looks like a header row below a title; all are imported as keys, unless --from-line skips them");
+    if (!is_literal_ && value.starts_with(' ')) input_.WarnOnce("the space after the separator is part of the value");
+  }
+
   bool IsHeader(std::string_view key, std::string_view value) {
     if (input_.options.has_header.has_value()) return *input_.options.has_header;
     const bool names_key = IsColumnName(key, {"key", "keys", "name", "path"});
@@ -96,7 +107,7 @@ class Table {
 
   ImportInput& input_;
   const bool is_literal_;
-  bool is_first_ = true;
+  uint64_t rows_ = 0;
 };
 
 // An export's first and last lines show whether it is complete.

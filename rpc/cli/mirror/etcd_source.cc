@@ -202,7 +202,7 @@ class GrpcEtcdSource final : public EtcdSource {
 
 }  // namespace
 
-StatusOr<std::unique_ptr<EtcdSource>> EtcdSource::Create(EtcdOptions options) {
+StatusOr<std::unique_ptr<EtcdSource>> EtcdSource::Create(const EtcdOptions& options) {
   if (const Status usable = CheckTlsFiles(options.tls); !usable.ok())
     return absl::InvalidArgumentError(StrCat("--etcd-", usable.message()));
   if (options.endpoints.empty()) return absl::InvalidArgumentError("--from-etcd: give at least one HOST:PORT");

@@ -26,7 +26,7 @@ struct EtcdOptions {
 class EtcdSource {
  public:
   // kInvalidArgument, naming the option, if an endpoint or a TLS file is wrong. Does not connect.
-  static StatusOr<std::unique_ptr<EtcdSource>> Create(EtcdOptions options);
+  static StatusOr<std::unique_ptr<EtcdSource>> Create(const EtcdOptions& options);
   virtual ~EtcdSource() = default;
 
   // `method` is "KV/Range", for example.

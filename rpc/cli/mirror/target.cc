@@ -6,6 +6,7 @@
 
 #include "decree/range_reader.h"
 #include "kv/limits.h"
+#include "paxos/base/time.h"
 #include "rpc/cli/line_format.h"
 
 namespace decree::rpc::cli {

@@ -135,11 +135,12 @@ void AddAuthCommand(CLI::App& app, Arguments& arguments) {
   CLI::App& auth = *AddCommand(app, "auth", "Turn authentication on or off",
                                {"decree user add root --role root", "decree auth enable", "decree auth status"});
   auth.require_subcommand(1);
-  ChangeCommand(auth, arguments, AuthAction::ACTION_ENABLE, "enable",
-                "Require a user for every request. The user root must exist and have the role root",
-                {"decree auth enable"});
-  ChangeCommand(auth, arguments, AuthAction::ACTION_DISABLE, "disable",
-                "Let every client do everything. Users and roles are kept", {"decree auth disable --user root"});
+  const ChangeCommand enable(auth, arguments, AuthAction::ACTION_ENABLE, "enable",
+                             "Require a user for every request. The user root must exist and have the role root",
+                             {"decree auth enable"});
+  const ChangeCommand disable(auth, arguments, AuthAction::ACTION_DISABLE, "disable",
+                              "Let every client do everything. Users and roles are kept",
+                              {"decree auth disable --user root"});
   AddAuthQuery(auth, arguments, "status", "Print whether authentication is on, and who you are", PrintAuthStatus);
 }
 

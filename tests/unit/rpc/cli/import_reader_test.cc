@@ -94,7 +94,7 @@ TEST(ImportReaderTest, ReadsEveryFormatAsPeopleSaveIt) {
 TEST(ImportReaderTest, KeepsTheBytesOfValues) {
   ExpectClean("a\t1\\x0d\\r\nb\tx\ry\n", "a=1\r\r;b=x\ry;");
   ExpectClean("{\"a\"}\t,;\n", "{\"a\"}=,;;");
-  ExpectClean("a,\"x,\"\"y\"\"\n\n# z\"\n#b, \\t\n", "a=x,\"y\"\n\n# z;#b= \\t;");
+  ExpectClean("a,\"x,\"\"y\"\"\n\n# z\"\n#b,\\t \n", "a=x,\"y\"\n\n# z;#b=\\t ;");
   ExpectClean("a,{\"x\":1,\"y\":2}\n", "a={\"x\":1,\"y\":2};", {.is_quoted = false, .extra_columns = "keep"});
   ExpectClean("a,\"1\n\xef\xbb\xbfz\"\n", "a=1\n\xef\xbb\xbfz;");
   ExpectClean(R"({"header":"h","key":"a","value":"1","exported":true})", "a=1;");
@@ -114,6 +114,8 @@ TEST(ImportReaderTest, WarnsOfDoubtfulLinesAndNamesTheFlag) {
   expect("Setting,Value\na,1\n", "Setting=Value;a=1;", "--header", {.has_header = true}, "a=1;");
   expect("a\tC:\\new\n", "a=C:\new;", "--format csv", {.format = "csv", .separator = "\t"}, "a=C:\\new;");
   expect("a\t1\tremark\n", "a=1\tremark;", "--extra-columns", {.extra_columns = "drop"}, "a=1;");
+  EXPECT_THAT(ReadAll("Report,\nkey,value\na, 1\n").warnings, testing::AllOf(HasSubstr("title"), HasSubstr("space")));
+  EXPECT_THAT(ReadAll("value,key\n1,a\n").warnings, HasSubstr("swapped"));
   EXPECT_THAT(ReadAll(R"({"kvs":[{"key":"YQ==","lease":7}],"more":true})").warnings,
               testing::AllOf(HasSubstr("lease"), HasSubstr("--limit"), HasSubstr("--keys-only")));
 }
