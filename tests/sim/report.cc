@@ -20,7 +20,9 @@ constexpr uint64_t kSeedsForRareCases = 2000;
 // reach them.
 constexpr std::string_view kBeyondReach[] = {"the notes on the cluster were unreadable at start",
                                              "a snapshot was not needed any more",
-                                             "a state came that only a newer version understands"};
+                                             "a state came that only a newer version understands",
+                                             // Simulated clients read their responses at once.
+                                             "a message waits for room", "who gave no room back was cancelled"};
 
 bool CanHappen(const std::string& rare_case, uint32_t nodes) {
   if (std::ranges::count(kBeyondReach, rare_case) > 0) return false;
