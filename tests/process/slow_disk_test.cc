@@ -46,7 +46,9 @@ class Writer {
 
 TEST(SlowDiskTest, ReadsUnderTheLeaseDoNotWaitForIt) {
   constexpr Duration kDelay = Milliseconds(200);
-  ProcessCluster cluster(3, WithSlowDisks());
+  // The default timeouts tolerate syncs of only 100 ms.
+  ProcessCluster cluster(
+      3, {.init = {}, .serve = {"--election-timeout-min=2s", "--election-timeout-max=4s"}, .has_slow_disks = true});
   const uint32_t leader = cluster.AwaitLeader();
   ASSERT_TRUE(cluster.NewClient()->Put("k", "v").ok());
   for (uint32_t node = 1; node <= 3; ++node) cluster.DelaySyncs(node, kDelay);

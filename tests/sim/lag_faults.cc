@@ -47,6 +47,9 @@ void LagFaults::SpoilStateWhileOthersLag() {
     return ReplicaOf(node).acceptor().trim_point() > left_at.Plus(5);
   };
   for (int i = 0; i < 200 && !std::ranges::all_of(quorum_, is_trimmed); ++i) WriteFiller();
+  // With a small accept quorum, the writes do not wait for a slow node.
+  for (int i = 0; i < 20 && !std::ranges::all_of(quorum_, is_trimmed) && AwaitAgreement(quorum_, Seconds(30)); ++i)
+    WriteFiller();
   CHECK(std::ranges::all_of(quorum_, is_trimmed)) << "rule 11: a log is not trimmed";
   SimNode* const spoilt = quorum_[random_.Below(quorum_.size())];
   spoilt->SpoilState();
