@@ -116,6 +116,8 @@ class LibrariesWithAuthentication(Libraries):
             self.execute(*etcdctl, *words.split())
 
     def node_flags(self):
+        if not self.id().endswith("test_python"):
+            return []
         for words in [["init"], ["node", "node", "127.0.0.1"]]:
             self.execute(TOP / "deploy/certs.sh", self.work, *words)
         return [f"--client-cert={self.work}/node.crt", f"--client-key={self.work}/node.key", "--client-tls=allow"]
