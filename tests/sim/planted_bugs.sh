@@ -20,13 +20,16 @@ bugs=$("$sim" --plant list)
 for bug in $bugs; do
   found=
   # 3 nodes find most; flexible quorums and longer chains of leaders need 5, quorums that differ in more 7.
+  # A bug that needs a rare coincidence is sought with only the faults that cause it.
+  sizes=(3 5 7) focus=()
   case $bug in
-    lease-from-ack | refused-value-is-proof) sizes=(5 3 7) ;;
-    *) sizes=(3 5 7) ;;
+    lease-from-ack) focus=(--faults "pause,long-delay,split" --basic-workload --service none) ;;
+    refused-value-is-proof) sizes=(5 3 7) ;;
   esac
+  began=$SECONDS
   for nodes in "${sizes[@]}"; do
     log=$(mktemp)
-    if ! timeout "$seconds_max" "$sim" --plant "$bug" --nodes "$nodes" --runs "$seeds_max" \
+    if ! timeout "$seconds_max" "$sim" --plant "$bug" --nodes "$nodes" --runs "$seeds_max" "${focus[@]}" \
         --jobs "$(nproc)" >"$log" 2>&1; then
       command=$(grep -m1 -o 'decree-sim --seed .*' "$log" || true)
     else
@@ -36,7 +39,7 @@ for bug in $bugs; do
     rm -f "$log"
     if [[ -n $command ]]; then
       found=1
-      echo "found   $bug: $command"
+      echo "found   $bug in $((SECONDS - began)) s: $command"
       echo "        $cause"
       read -ra words <<<"${command%% --plant *}"
       if ! "$sim" "${words[@]:1}" >/dev/null 2>&1; then
