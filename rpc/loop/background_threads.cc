@@ -6,6 +6,8 @@
 #include <grpc/support/time.h>
 #include <grpcpp/alarm.h>
 
+#include "paxos/base/thread_name.h"
+
 namespace decree::rpc {
 
 class BackgroundThreads::Task final : public Event {
@@ -38,8 +40,13 @@ class BackgroundThreads::Task final : public Event {
   std::shared_ptr<Task> self_;
 };
 
-BackgroundThreads::BackgroundThreads(EventLoop& loop, size_t count) : loop_(loop) {
-  for (size_t i = 0; i < count; ++i) threads_.emplace_back([this] { Main(); });
+BackgroundThreads::BackgroundThreads(EventLoop& loop, const char* name, size_t count) : loop_(loop) {
+  for (size_t i = 0; i < count; ++i) {
+    threads_.emplace_back([this, name] {
+      NameThread(name);
+      Main();
+    });
+  }
 }
 
 BackgroundThreads::~BackgroundThreads() {

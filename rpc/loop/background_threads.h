@@ -20,7 +20,7 @@ inline constexpr size_t kReadThreads = 8;
 
 class BackgroundThreads final : public Executor {
  public:
-  explicit BackgroundThreads(EventLoop& loop, size_t count = 1);
+  BackgroundThreads(EventLoop& loop, const char* name, size_t count = 1);
   // All `done` callbacks must have run.
   ~BackgroundThreads() override;
   BackgroundThreads(const BackgroundThreads&) = delete;

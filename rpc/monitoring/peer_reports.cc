@@ -9,6 +9,7 @@
 #include <grpcpp/generic/generic_stub.h>
 #include <grpcpp/impl/codegen/proto_utils.h>
 
+#include "paxos/base/thread_name.h"
 #include "rpc/common/deadline.h"
 #include "rpc/common/grpc_status.h"
 #include "rpc/common/printable.h"
@@ -68,6 +69,7 @@ bool PeerReports::Fetch(OnReports done) {
 }
 
 void PeerReports::Main() {
+  NameThread("peer-status");
   while (true) {
     std::unique_lock lock(mutex_);
     changed_.wait(lock, [this] { return is_stopping_ || !waiting_.empty(); });

@@ -27,9 +27,9 @@ std::vector<std::string> AuthWarningsFor(const ClientServices::Options& options)
 ClientServices::ClientServices(const Parts& parts, const Options& options, StatusSources status)
     : parts_(parts),
       status_sources_(std::move(status)),
-      lookups_(parts.loop, kReadThreads),
-      scans_(parts.loop),
-      hashing_(parts.loop),
+      lookups_(parts.loop, "lookup", kReadThreads),
+      scans_(parts.loop, "scan"),
+      hashing_(parts.loop, "password"),
       kv_(parts.loop, parts.node, parts.machine, parts.forwarder,
           {.admission = parts.admission,
            .forwarded = parts.forwarded,

@@ -10,6 +10,7 @@
 
 #include <glog/logging.h>
 
+#include "paxos/base/thread_name.h"
 #include "rpc/common/channel_arguments.h"
 #include "rpc/common/deadline.h"
 #include "rpc/peer/address_probe.h"
@@ -101,9 +102,9 @@ Server::Server(const ServerOptions& options, const FileShares& files, Ports::Tls
              !options.peer_tls.accepts_clear_text()),
       admission_(loop_, options.AdmissionLimits()),
       forwarded_(loop_, ForwardedLimits(others, options.core.command_bytes_max)),
-      snapshots_(loop_),
-      log_writer_(loop_),
-      apply_reads_(loop_, kReadThreads),
+      snapshots_(loop_, "snapshot"),
+      log_writer_(loop_, "log"),
+      apply_reads_(loop_, "apply-read", kReadThreads),
       exit_timer_(loop_.timers(), [this] { CheckExit(); }),
       stop_wakeup_(loop_, [this] { is_stopping_ = is_told_to_stop_ = true; }) {}
 
@@ -265,7 +266,10 @@ void Server::Drain() {
   // Pipelines end first, because gRPC's shutdown cancels a new stream without saying that nothing was executed.
   services_->CloseStreams();
   serve_clients_until(loop_.Now() + kTellFor);
-  client_shutdown_ = std::jthread([this] { ports_.client().Shutdown(DeadlineIn(kDrainMax)); });
+  client_shutdown_ = std::jthread([this] {
+    NameThread("shutdown");
+    ports_.client().Shutdown(DeadlineIn(kDrainMax));
+  });
   serve_clients_until(began + kLeaveMax);
   services_->Close();
   while (services_->HasRequests() && loop_.Now() < end) Step(end);
@@ -283,6 +287,7 @@ void Server::Close() {
   ports_.StopListening();
   std::atomic<bool> is_shut_down{false};
   std::thread shutdown([&] {
+    NameThread("shutdown");
     const gpr_timespec until = DeadlineIn(kShutdownMax);
     ports_.peer().Shutdown(until);
     if (client_shutdown_.joinable()) client_shutdown_.join();

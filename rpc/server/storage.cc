@@ -1,5 +1,6 @@
 #include "rpc/server/storage.h"
 
+#include "paxos/base/thread_name.h"
 #include "rpc/server/directory/ballast.h"
 #include "rpc/server/directory/data_directory.h"
 #include "rpc/server/directory/file_system_kind.h"
@@ -9,6 +10,7 @@ namespace decree::rpc {
 
 StatusOr<std::unique_ptr<Storage>> Storage::Open(const ServerOptions& options, int store_files_max,
                                                  const OnProgress& on_progress) {
+  leveldb::Env::Default()->Schedule([](void*) { NameThread("leveldb"); }, nullptr);
   auto storage = std::make_unique<Storage>();
   if (const StatusOr<uint64_t> free = storage->files.FreeBytes(options.data); free.ok()) {
     Ballast(options.data).Adjust(*free, false);

@@ -22,7 +22,7 @@ StorageMaintenance::StorageMaintenance(EventLoop& loop, const ServerOptions& opt
       options_(options),
       storage_(storage),
       node_(node),
-      thread_(loop),
+      thread_(loop, "maintenance"),
       scrub_(
           loop, thread_, options.scrub_every, [this] { return FileChecks(); }, Random(RandomNumber())),
       store_upkeep_(loop, *storage.machine),

@@ -30,6 +30,8 @@
 #include <boost/beast/http/string_body.hpp>
 #include <boost/beast/http/write.hpp>
 
+#include "paxos/base/thread_name.h"
+
 namespace decree::rpc {
 namespace {
 
@@ -397,6 +399,7 @@ void HttpServer::Start(HttpHandler handler, HttpApi* api) {
   state_->api = api;
   state_->handler = std::move(handler);
   state_->thread = std::thread([this] {
+    NameThread("http");
     const auto keep_running = asio::make_work_guard(state_->io);
     state_->io.run();
   });

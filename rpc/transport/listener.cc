@@ -20,6 +20,7 @@
 #include <glog/logging.h>
 #include <grpc/support/time.h>
 
+#include "paxos/base/thread_name.h"
 #include "rpc/common/host_port.h"
 #include "rpc/limits/caller_address.h"
 
@@ -161,6 +162,7 @@ void Listener::Close() {
 // ---- On the thread ----
 
 void Listener::Main() {
+  NameThread("listener");
   bool can_accept = true;
   do {
     Wait(can_accept);

@@ -13,6 +13,7 @@
 
 #include "paxos/base/rare_case.h"
 #include "paxos/base/status.h"
+#include "paxos/base/thread_name.h"
 
 // Null in programs linked with another allocator.
 #pragma weak MallocExtension_ReleaseFreeMemory
@@ -36,6 +37,7 @@ MemoryGuard::MemoryGuard(size_t bytes_max, Actions actions)
 
 void MemoryGuard::Start(const Clock& clock) {
   thread_ = std::jthread([this, &clock](const std::stop_token& stop) {
+    NameThread("memory-guard");
     while (!stop.stop_requested()) {
       Look(clock.Now());
       std::this_thread::sleep_for(kMeasureEvery);

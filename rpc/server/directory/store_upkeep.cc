@@ -27,7 +27,7 @@ uint64_t MergeGainWanted(Duration quiet) {
 StoreUpkeep::StoreUpkeep(EventLoop& loop, kv::StateMachine& machine)
     : loop_(loop),
       machine_(machine),
-      thread_(loop),
+      thread_(loop, "compaction"),
       timer_(loop.timers(), [this] { Go(); }),
       behind_since_(loop.Now()),
       removed_at_(loop.Now()) {

@@ -8,6 +8,8 @@
 
 #include <glog/logging.h>
 
+#include "paxos/base/thread_name.h"
+
 namespace decree::rpc {
 namespace {
 
@@ -49,6 +51,7 @@ void ProcessSignals::OnStop(std::function<void()> stop) {
 }
 
 void ProcessSignals::Wait() {
+  NameThread("signals");
   const sigset_t awaited = Awaited();
   while (!is_over_) {
     int signal = 0;

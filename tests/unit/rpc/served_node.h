@@ -148,7 +148,7 @@ class ServedNode {
   KeptMessages transport_;
   ForwardLinks forwarder_{loop_, own_, PeerLinkOptions()};
   std::unique_ptr<paxos::Node> node_;
-  BackgroundThreads backup_reads_{loop_};
+  BackgroundThreads backup_reads_{loop_, "snapshot"};
   std::optional<ClientServices> services_;
 };
 
