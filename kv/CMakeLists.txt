@@ -10,12 +10,14 @@ add_library(decree_kv STATIC
   backup/backup_reader.cc
   backup/restored_state.cc
   command.cc
+  history/change_runs.cc
   history/compaction.cc
   history/key_history.cc
   history/range_scan.cc
   history/removed_parts.cc
   history/revision_jumps.cc
   history/revision_times.cc
+  keys/head_page.cc
   keys/key_codec.cc
   keys/key_index.cc
   keys/key_record.cc

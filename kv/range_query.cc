@@ -47,7 +47,9 @@ class RangeQuery {
     const ScanOptions options{.is_reverse = request_.reverse(),
                               .needs_value = needs_value,
                               .fills_cache = request_.revision() == 0,  // All pages but the first name a revision.
-                              .steps_max = steps_max};
+                              .steps_max = steps_max,
+                              .values_ahead = has_filters_ ? 0 : LimitOf(request_.limit(), kBudgetKeys),
+                              .needs_records = has_filters_ || !request_.count_only()};
     ASSIGN_OR_RETURN(std::optional<std::string> next, view_.Scan(RangeOf(request_), page_.revision(), visit, options));
     has_more_ = next.has_value();
     if (has_more_) page_.set_next(*std::move(next));
@@ -80,7 +82,7 @@ class RangeQuery {
 
   bool HasValues() const { return !request_.keys_only() && !request_.count_only(); }
   bool IsByValue() const { return request_.sort() == RangeRequest::SORT_VALUE; }
-  bool Matches(const KeyCounters& counters) const { return PassesFilters(request_, counters); }
+  bool Matches(const KeyCounters& counters) const { return !has_filters_ || PassesFilters(request_, counters); }
   bool IsBefore(const KeyRecord& left, const KeyRecord& right) const {
     return IsByValue() ? left.value < right.value : RankOf(request_, left.counters) < RankOf(request_, right.counters);
   }
@@ -133,6 +135,7 @@ class RangeQuery {
   const View& view_;
   const RangeRequest& request_;
   v1::RangeResponse& page_;
+  const bool has_filters_ = HasFilters(request_);
   size_t bytes_ = 0;  // of the page
   size_t gives_up_above_ = SIZE_MAX;
   bool is_full_ = false;   // The next key is for the next page.

@@ -5,6 +5,7 @@
 #include <glog/logging.h>
 
 #include "kv/auth/auth_changes.h"
+#include "kv/keys/record_reader.h"
 #include "kv/operations/key_operations.h"
 #include "kv/operations/transaction.h"
 #include "kv/received_state.h"
@@ -33,6 +34,16 @@ constexpr int kFewRecords = 32;
 // ---- Reads ----
 
 std::optional<KeyRecord> StateMachine::Get(std::string_view key) { return newest_->RecordOf(key); }
+
+// Needs no view, for which the staged writes would have to be written out: what is staged is in memory anyway.
+std::function<void()> StateMachine::Prefetch(std::string_view key) {
+  std::optional<KeyCounters> known;
+  newest_->CountersFromMemory(key, known);
+  return [store = store_, key = std::string(key), known] {
+    const std::optional<KeyCounters> counters = known.has_value() ? known : ReadCounters(*store, key);
+    if (counters.has_value()) store->Get(ChangeKey(counters->modified));
+  };
+}
 
 size_t StateMachine::ValueBytes(std::string_view key) {
   std::optional<KeyCounters> counters;

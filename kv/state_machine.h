@@ -75,11 +75,12 @@ class StateMachine final : public paxos::StateMachine {
   const State& state() const { return state_; }
   // The key's current record; nothing if there is no such key. For the applying thread.
   std::optional<KeyRecord> Get(std::string_view key);
-  // The same without waiting for the disk: false if that would be necessary. After the key was read from a `View`, on
-  // any thread, it is in memory.
+  // The same without waiting for the disk: false if that would be necessary.
   bool GetFromMemory(std::string_view key, std::optional<KeyRecord>& record) {
     return newest_->RecordFromMemory(key, record);
   }
+  // Work for any thread, which brings that record into memory.
+  std::function<void()> Prefetch(std::string_view key);
   // The size of the key's value, without reading it; the largest there can be if it is not in memory.
   size_t ValueBytes(std::string_view key);
   // The serialised CommandResult of a session's request that was already carried out. Nothing if it was not, if it
@@ -115,6 +116,14 @@ class StateMachine final : public paxos::StateMachine {
 
   std::function<void()> TakeRemoval();
   std::function<void()> TakeMerge(uint64_t gain_bytes_min = kMergeGainBytesMin);
+
+  // ---- Loading the key index of a large store while the node serves ----
+
+  // Work for any thread; null if there is none. Call `FinishIndexLoad` once it has run.
+  std::function<void()> TakeIndexLoad() {
+    return newest_->is_loading() ? newest_->BeginLoad(view()->snapshot()) : nullptr;
+  }
+  void FinishIndexLoad() { newest_->FinishLoad(); }
 
   Sessions::Usage session_usage() const { return sessions_.usage(); }
 

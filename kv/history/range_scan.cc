@@ -1,7 +1,9 @@
 #include "kv/history/range_scan.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "kv/history/change_runs.h"
 #include "kv/keys/key_codec.h"
 #include "kv/keys/record_reader.h"
 
@@ -30,6 +32,7 @@ class RangeScan {
         options_(options),
         changes_(snapshot),
         cache_(cache),
+        runs_(snapshot),
         heads_(snapshot.NewCursor()) {
     if (revision != kNewestRevision) signposts_ = snapshot.NewCursor();
     if (options.is_reverse) {
@@ -99,10 +102,13 @@ class RangeScan {
 
   void ReadValue(const KeyCounters& head) {
     steps_ += head.value_bytes / kStepBytes;
+    const size_t values_left = options_.values_ahead - std::min(options_.values_ahead, values_read_++);
     if (cache_.ReadValueAt(key_, head.modified.main, record_.value)) return;
-    std::string change = ReadChangeBytes(changes_, head.modified);
-    record_.value = RequireChangeOf(key_, change).value;
-    if (options_.fills_cache) cache_.Offer(std::move(change));
+    if (!options_.is_reverse && !runs_.Covers(key_)) runs_.ReadAhead({.first = key_, .end = range_.end}, values_left);
+    std::optional<std::string> change = runs_.Take(head.modified);
+    if (!change.has_value()) change = ReadChangeBytes(changes_, head.modified);
+    record_.value = RequireChangeOf(key_, *change).value;
+    if (options_.fills_cache) cache_.Offer(*std::move(change));
   }
 
   // The change from which to follow the chain back; nothing if the key did not exist.
@@ -134,6 +140,8 @@ class RangeScan {
   const ScanOptions& options_;
   const ChangeSource changes_;
   RecordCache& cache_;
+  ChangeRuns runs_;
+  size_t values_read_ = 0;
   Store::Cursor heads_;
   std::optional<Store::Cursor> signposts_;  // for older revisions
   size_t steps_ = 0;
@@ -145,10 +153,26 @@ class RangeScan {
   bool has_signpost_ = false;
 };
 
+std::optional<std::string> ScanNewestKeys(const Store::Snapshot& snapshot, const KeyRange& range,
+                                          const RangeVisitor& visit, size_t steps_max) {
+  const std::string end = range.end.empty() ? HeadsEnd() : HeadKey(range.end);
+  const KeyRecord nothing;
+  Store::Cursor heads = snapshot.NewCursor();
+  heads.Seek(HeadKey(range.first));
+  for (size_t steps = 0; heads.valid(); heads.Next(), ++steps) {
+    const std::string_view head = heads.key();
+    if (head >= end) break;
+    if (steps >= steps_max || !visit(KeyOfHead(head), nothing)) return std::string(KeyOfHead(head));
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 std::optional<std::string> ScanRange(const Store::Snapshot& snapshot, RecordCache& cache, const KeyRange& range,
                                      uint64_t revision, const RangeVisitor& visit, const ScanOptions& options) {
+  if (!options.needs_records && !options.is_reverse && revision == kNewestRevision)
+    return ScanNewestKeys(snapshot, range, visit, options.steps_max);
   return RangeScan(snapshot, cache, range, revision, options).Run(visit);
 }
 

@@ -30,6 +30,10 @@ struct ScanOptions {
   // Whether what it reads is offered to the cache. A long scan must not push out what others read often.
   bool fills_cache = false;
   size_t steps_max = kStepsMax;
+  // The visitor takes the values of this many keys at most, which may be read ahead.
+  size_t values_ahead = 0;
+  // If false, the visitor may get empty records.
+  bool needs_records = true;
 };
 
 // Stands for the snapshot's own revision, which is read faster: heads tell all.

@@ -7,6 +7,12 @@
 
 namespace decree::kv {
 
+template <typename Range>
+bool HasFilters(const Range& range) {
+  return range.min_create_revision() != 0 || range.max_create_revision() != 0 || range.min_mod_revision() != 0 ||
+         range.max_mod_revision() != 0;
+}
+
 // Whether the key's revisions lie within the range's bounds.
 template <typename Range>
 bool PassesFilters(const Range& range, const KeyCounters& counters) {

@@ -8,7 +8,6 @@
 
 #include "absl/hash/hash.h"
 
-#include "kv/keys/key_codec.h"
 #include "kv/limits.h"
 
 namespace decree::kv {
@@ -95,34 +94,33 @@ bool KeyIndex::Equal::operator()(Offset offset, std::string_view key) const { re
 
 KeyIndex::KeyIndex(size_t bytes)
     : chunk_bytes_(ChunkBytes(bytes)),
-      chunks_(std::max(kChunksMin, std::min<size_t>(bytes, UINT32_MAX) / chunk_bytes_)),
+      chunks_max_(std::max(kChunksMin, std::min<size_t>(bytes, UINT32_MAX) / chunk_bytes_)),
+      chunks_(1),
       // Not initialised, because pages that are never touched take no memory.
-      arena_(new char[chunks_.size() * chunk_bytes_]),
-      offsets_(0, Hash{arena_.get()}, Equal{arena_.get()}) {}
+      arena_(new char[chunks_max_ * chunk_bytes_]),
+      offsets_(Hash{arena_.get()}, Equal{arena_.get()}) {}
 
-void KeyIndex::Load(const Store& store) {
-  CHECK(offsets_.empty());
-  const std::string end = HeadsEnd();
-  const std::unique_ptr<const Store::Snapshot> snapshot = store.TakeSnapshot();
-  Store::Cursor heads = snapshot->NewCursor();
-  for (heads.Seek(HeadKey("")); heads.valid() && heads.key() < end; heads.Next()) {
-    is_whole_ = HasRoom(kEntryBytesMax) || current_ + 1 < chunks_.size();
-    if (!is_whole_) return;
-    Add(KeyOfHead(heads.key()), RequireKeyCounters(heads.value()));
-  }
+bool KeyIndex::Load(std::string_view key, const KeyCounters& counters) {
+  if (!CanGrow() && !HasRoom(EntryBytes(!FitsShort(counters), key.size()))) has_dropped_ = true;
+  // A dropped key may have changed since the caller read it.
+  if (has_dropped_) return false;
+  if (!offsets_.ShardOf(key).contains(key)) Add(key, counters);
+  return true;
 }
 
 KeyIndex::Finding KeyIndex::Find(std::string_view key) {
-  const auto found = offsets_.find(key);
-  if (found == offsets_.end()) return {.is_known = is_whole_};
+  const auto& shard = offsets_.ShardOf(key);
+  const auto found = shard.find(key);
+  if (found == shard.end()) return {.is_known = is_whole()};
   char* const entry = At(*found);
   entry[0] |= kUsed;
   return {.is_known = true, .counters = ReadCounters(entry)};
 }
 
 void KeyIndex::Set(std::string_view key, const std::optional<KeyCounters>& counters) {
-  const auto found = offsets_.find(key);
-  if (found != offsets_.end()) {
+  const auto& shard = offsets_.ShardOf(key);
+  const auto found = shard.find(key);
+  if (found != shard.end()) {
     char* const entry = At(*found);
     if (counters.has_value() && IsLong(entry) == !FitsShort(*counters)) {
       return WriteCounters(entry, *counters);
@@ -145,12 +143,14 @@ void KeyIndex::Add(std::string_view key, const KeyCounters& counters) {
   WriteCounters(entry, counters);
   std::memcpy(entry + bytes - key.size(), key.data(), key.size());
   chunk.used += static_cast<uint32_t>(bytes);
-  CHECK(offsets_.insert(offset).second) << "a key is in the index twice";
+  live_bytes_ += bytes;
+  CHECK(offsets_.ShardOf(key).insert(offset).second) << "a key is in the index twice";
 }
 
 void KeyIndex::Remove(Offset offset) {
-  offsets_.erase(offset);
   char* const entry = At(offset);
+  offsets_.ShardOf(KeyOf(entry)).erase(offset);
+  live_bytes_ -= EntryBytes(entry);
   entry[0] |= kDead;
   chunks_[offset / chunk_bytes_].dead += static_cast<uint32_t>(EntryBytes(entry));
 }
@@ -159,8 +159,11 @@ bool KeyIndex::HasRoom(size_t bytes) const { return chunks_[current_].used + byt
 
 void KeyIndex::MakeRoom(size_t bytes) {
   while (!HasRoom(bytes)) {
+    if (current_ + 1 == chunks_.size() && CanGrow() && live_bytes_ > this->bytes() / 2) chunks_.emplace_back();
     current_ = (current_ + 1) % chunks_.size();
-    if (chunks_[current_].used > 0) TakeUpOldest();
+    const Chunk& chunk = chunks_[current_];
+    // No key is dropped while the ring can still grow.
+    if (chunk.used > 0 && (!CanGrow() || chunk.used - chunk.dead <= chunk_bytes_ / 2)) TakeUpOldest();
   }
 }
 
@@ -179,14 +182,16 @@ void KeyIndex::TakeUpOldest() {
     at += bytes;
     if ((entry[0] & kDead) != 0) continue;
     const bool stays = keeps_all || ((entry[0] & kUsed) != 0 && kept + bytes <= half);
-    offsets_.erase(offset);
+    auto& shard = offsets_.ShardOf(KeyOf(entry));
+    shard.erase(offset);
     if (!stays) {
-      is_whole_ = false;
+      live_bytes_ -= bytes;
+      has_dropped_ = true;
       continue;
     }
     entry[0] &= static_cast<char>(~kUsed);
     std::memmove(At(static_cast<Offset>(begin + kept)), entry, bytes);
-    offsets_.insert(static_cast<Offset>(begin + kept));
+    shard.insert(static_cast<Offset>(begin + kept));
     kept += bytes;
   }
   chunk = {.used = static_cast<uint32_t>(kept), .dead = 0};

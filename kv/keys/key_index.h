@@ -5,8 +5,9 @@
 // As long as all keys of the store fit, a key that is not here does not exist. When they no longer fit, the least
 // recently used are dropped, and a missing key must be looked up.
 //
-// Entries stand one after the other in the chunks of an arena, and a hash table has their offsets. When no chunk is
-// free, the oldest is reused: entries that are still needed are kept, the others dropped.
+// Entries stand one after the other in a ring of chunks, and a hash table has their offsets. The ring grows while it is
+// more than half full, up to its limit. From then on the oldest chunk is reused: entries that are still needed are
+// kept, the others dropped.
 //
 // Not thread-safe.
 
@@ -17,10 +18,8 @@
 #include <string_view>
 #include <vector>
 
-#include "absl/container/flat_hash_set.h"
-
 #include "kv/keys/key_record.h"
-#include "kv/store/store.h"
+#include "kv/keys/sharded_set.h"
 
 namespace decree::kv {
 
@@ -32,8 +31,10 @@ class KeyIndex {
   KeyIndex(const KeyIndex&) = delete;
   KeyIndex& operator=(const KeyIndex&) = delete;
 
-  // Loads as many of the store's keys as fit. Call it once, before anything else.
-  void Load(const Store& store);
+  // Adds a key that the store has, unless it is here. False, and nothing is added, if the index is full.
+  bool Load(std::string_view key, const KeyCounters& counters);
+  // Every key of the store has been loaded or set.
+  void OnLoaded() { is_loaded_ = true; }
 
   struct Finding {
     bool is_known = false;                  // false if the store must be asked
@@ -44,7 +45,11 @@ class KeyIndex {
   void Set(std::string_view key, const std::optional<KeyCounters>& counters);
 
   // Whether all keys are here, so that a missing one does not exist.
-  bool is_whole() const { return is_whole_; }
+  bool is_whole() const { return is_loaded_ && !has_dropped_; }
+  // Whether a key was left out for lack of capacity.
+  bool has_dropped() const { return has_dropped_; }
+  // The part of the arena that has been used.
+  size_t bytes() const { return chunks_.size() * chunk_bytes_; }
   size_t size() const { return offsets_.size(); }
 
  private:
@@ -75,16 +80,20 @@ class KeyIndex {
   void Add(std::string_view key, const KeyCounters& counters);
   void Remove(Offset offset);
   bool HasRoom(size_t bytes) const;
+  bool CanGrow() const { return chunks_.size() < chunks_max_; }
   // Makes room for an entry in the current chunk, or in the next.
   void MakeRoom(size_t bytes);
   void TakeUpOldest();
 
   const size_t chunk_bytes_;
+  const size_t chunks_max_;
   std::vector<Chunk> chunks_;
   const std::unique_ptr<char[]> arena_;
-  absl::flat_hash_set<Offset, Hash, Equal> offsets_;
+  ShardedSet<Offset, Hash, Equal> offsets_;
   size_t current_ = 0;  // the chunk being filled; the next one is the oldest
-  bool is_whole_ = true;
+  size_t live_bytes_ = 0;
+  bool is_loaded_ = false;
+  bool has_dropped_ = false;
 };
 
 }  // namespace decree::kv

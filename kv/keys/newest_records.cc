@@ -16,8 +16,32 @@ constexpr char kDiffers[] = "what is known of a key in memory differs";
 NewestRecords::NewestRecords(const StagedWrites& store, const MemoryOptions& options)
     : store_(store),
       index_(options.key_index_bytes),
-      cache_(std::make_shared<RecordCache>(options.record_cache_bytes)) {
-  index_.Load(store.store());
+      cache_(std::make_shared<RecordCache>(options.record_cache_bytes)),
+      page_keys_(options.index_page_keys) {
+  for (size_t pages = 0; pages < options.index_pages_at_open && is_loading(); ++pages) {
+    BeginLoad(store.store().TakeSnapshot())();
+    FinishLoad();
+  }
+}
+
+std::function<void()> NewestRecords::BeginLoad(std::shared_ptr<const Store::Snapshot> snapshot) {
+  CHECK(is_loading());
+  CHECK(loading_ == nullptr);
+  loading_ = std::make_shared<HeadPage>();
+  return [page = loading_, snapshot = std::move(snapshot), first = *load_from_, keys = page_keys_] {
+    *page = HeadPage::Read(*snapshot, first, keys);
+  };
+}
+
+void NewestRecords::FinishLoad() {
+  const std::shared_ptr<HeadPage> page = std::exchange(loading_, nullptr);
+  const absl::flat_hash_set<std::string> deleted = std::exchange(deleted_, {});
+  if (page == nullptr) return;
+  for (const auto& [key, counters] : page->heads) {
+    if (!deleted.contains(key) && !index_.Load(key, counters)) return;
+  }
+  load_from_ = std::move(page->next);
+  if (!load_from_.has_value()) index_.OnLoaded();
 }
 
 std::optional<KeyCounters> NewestRecords::CountersOf(std::string_view key) {
@@ -76,6 +100,7 @@ KeyRecord NewestRecords::Keep(std::string_view key, const KeyCounters& counters,
 void NewestRecords::Set(std::string_view key, const std::optional<KeyCounters>& counters) {
   index_.Set(key, counters);
   cache_->Forget(key);
+  if (loading_ != nullptr && !counters.has_value()) deleted_.emplace(key);
 }
 
 }  // namespace decree::kv

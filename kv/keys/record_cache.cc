@@ -30,8 +30,8 @@ RecordCache::Entry RecordCache::EntryOf(std::string change, bool is_current) {
 
 std::optional<KeyRecord> RecordCache::Find(std::string_view key) {
   const std::lock_guard lock(mutex_);
-  const auto found = positions_.find(key);
-  if (found == positions_.end() || !(*found)->is_current) return std::nullopt;
+  const auto found = PositionOf(key);
+  if (!found.has_value() || !(*found)->is_current) return std::nullopt;
   entries_.splice(entries_.begin(), entries_, *found);
   return RequireChangeOf(key, (*found)->change);
 }
@@ -43,13 +43,13 @@ void RecordCache::Set(std::string change) {
 
 void RecordCache::Forget(std::string_view key) {
   const std::lock_guard lock(mutex_);
-  if (const auto found = positions_.find(key); found != positions_.end()) Remove(*found);
+  if (const auto found = PositionOf(key); found.has_value()) Remove(*found);
 }
 
 bool RecordCache::ReadValueAt(std::string_view key, uint64_t revision, std::string& value) {
   const std::lock_guard lock(mutex_);
-  const auto found = positions_.find(key);
-  if (found == positions_.end() || (*found)->revision != revision) return false;
+  const auto found = PositionOf(key);
+  if (!found.has_value() || (*found)->revision != revision) return false;
   entries_.splice(entries_.begin(), entries_, *found);
   value = (*found)->value();
   return true;
@@ -58,20 +58,26 @@ bool RecordCache::ReadValueAt(std::string_view key, uint64_t revision, std::stri
 void RecordCache::Offer(std::string change) {
   Entry entry = EntryOf(std::move(change), /*is_current=*/false);
   const std::lock_guard lock(mutex_);
-  const auto found = positions_.find(entry.key());
-  if (found == positions_.end() || !(*found)->is_current) Add(std::move(entry));
+  const auto found = PositionOf(entry.key());
+  if (!found.has_value() || !(*found)->is_current) Add(std::move(entry));
+}
+
+std::optional<RecordCache::Position> RecordCache::PositionOf(std::string_view key) {
+  const auto& shard = positions_.ShardOf(key);
+  const auto found = shard.find(key);
+  return found == shard.end() ? std::nullopt : std::optional(*found);
 }
 
 void RecordCache::Add(Entry entry) {
-  if (const auto found = positions_.find(entry.key()); found != positions_.end()) Remove(*found);
+  if (const auto found = PositionOf(entry.key()); found.has_value()) Remove(*found);
   bytes_ += BytesOf(entry);
   entries_.push_front(std::move(entry));
-  positions_.insert(entries_.begin());
+  positions_.ShardOf(entries_.front().key()).insert(entries_.begin());
   while (bytes_ > bytes_max_) Remove(std::prev(entries_.end()));
 }
 
 void RecordCache::Remove(Position position) {
-  positions_.erase(position);
+  positions_.ShardOf(position->key()).erase(position);
   bytes_ -= BytesOf(*position);
   entries_.erase(position);
 }

@@ -15,9 +15,8 @@
 #include <string>
 #include <string_view>
 
-#include "absl/container/flat_hash_set.h"
-
 #include "kv/keys/key_record.h"
+#include "kv/keys/sharded_set.h"
 
 namespace decree::kv {
 
@@ -72,6 +71,7 @@ class RecordCache {
   static size_t BytesOf(const Entry& entry);
   static Entry EntryOf(std::string change, bool is_current);
   // These need the lock.
+  std::optional<Position> PositionOf(std::string_view key);
   void Add(Entry entry);
   void Remove(Position position);
 
@@ -79,7 +79,7 @@ class RecordCache {
   std::mutex mutex_;
   size_t bytes_ = 0;
   Entries entries_;  // most recently used first
-  absl::flat_hash_set<Position, Hash, Equal> positions_;
+  ShardedSet<Position, Hash, Equal> positions_;
 };
 
 }  // namespace decree::kv

@@ -36,8 +36,9 @@ SimMachine::SimMachine(paxos::FileSystem& files, const std::string& owner, bool 
   if (home.ok()) home_ = *std::move(home);
   Settle();
   CHECK(home_ != nullptr) << home.status();
-  StatusOr<std::unique_ptr<kv::StateMachine>> machine =
-      kv::StateMachine::Open(*home_, owner, {.key_index_bytes = 0, .record_cache_bytes = kFewBytes});
+  StatusOr<std::unique_ptr<kv::StateMachine>> machine = kv::StateMachine::Open(
+      *home_, owner,
+      {.key_index_bytes = 0, .record_cache_bytes = kFewBytes, .index_pages_at_open = 1, .index_page_keys = 2});
   CHECK(machine.ok()) << machine.status();
   machine_ = *std::move(machine);
 }
@@ -78,6 +79,9 @@ void SimMachine::Apply(std::span<const paxos::SlotCommands> slots, std::vector<p
   if (answers != nullptr) answers->insert(answers->end(), given.begin(), given.end());
   SettleInTime();
   if (const std::function<void()> removal = machine_->TakeRemoval()) removal();
+  // Slots are applied between reading a page of the index and adding it.
+  machine_->FinishIndexLoad();
+  if (const std::function<void()> load = machine_->TakeIndexLoad()) load();
   SettleInTime();
 }
 

@@ -27,11 +27,23 @@ uint64_t MergeGainWanted(Duration quiet) {
 StoreUpkeep::StoreUpkeep(EventLoop& loop, kv::StateMachine& machine)
     : loop_(loop),
       machine_(machine),
-      thread_(loop, "compaction"),
+      thread_(loop, "upkeep"),
       timer_(loop.timers(), [this] { Go(); }),
+      index_timer_(loop.timers(), [this] { LoadIndex(); }),
       behind_since_(loop.Now()),
       removed_at_(loop.Now()) {
   timer_.Set(loop_.Now() + kIdleFor);
+  index_timer_.Set(loop_.Now());
+}
+
+void StoreUpkeep::LoadIndex() {
+  if (is_closing_) return;
+  std::function<void()> work = machine_.TakeIndexLoad();
+  if (work == nullptr) return index_timer_.Set(loop_.Now() + kIdleFor);
+  thread_.Run(std::move(work), [this] {
+    machine_.FinishIndexLoad();
+    index_timer_.Set(loop_.Now());
+  });
 }
 
 void StoreUpkeep::Go() {

@@ -1,5 +1,6 @@
 #pragma once
 // Has the store remove what compactions have let go of, beside the loop, and slowly enough that nobody waits for it.
+// Also loads the rest of the key index after a start or a snapshot.
 //
 // For the loop's thread.
 
@@ -29,11 +30,13 @@ class StoreUpkeep {
 
  private:
   void Go();
+  void LoadIndex();
 
   EventLoop& loop_;
   kv::StateMachine& machine_;
   BackgroundThreads thread_;
   Timer timer_;
+  Timer index_timer_;
   Time behind_since_;  // when there was last nothing to remove
   Time removed_at_;    // when there was last something
   bool is_closing_ = false;

@@ -339,8 +339,7 @@ void KvService::AnswerGet(const CallPtr<v1::GetRequest, v1::GetResponse>& call, 
 
 void KvService::BringForGet(const CallPtr<v1::GetRequest, v1::GetResponse>& call) {
   RARE_CASE("a get was read beside the loop");
-  lookups_.Run([view = machine_.view(), key = call->request().key()] { static_cast<void>(view->Get(key)); },
-               [this, call] { AnswerGet(call, true); });
+  lookups_.Run(machine_.Prefetch(call->request().key()), [this, call] { AnswerGet(call, true); });
 }
 
 void KvService::FillGet(std::optional<kv::KeyRecord> record, Call<v1::GetRequest, v1::GetResponse>& call) {

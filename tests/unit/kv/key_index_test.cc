@@ -17,6 +17,7 @@ KeyCounters At(uint64_t revision) {
 
 TEST(KeyIndexTest, WhatIsNotInAWholeIndexDoesNotExist) {
   KeyIndex index(kFew);
+  index.OnLoaded();
   EXPECT_TRUE(index.Find("k").is_known);
   EXPECT_EQ(index.Find("k").counters, std::nullopt);
   index.Set("k", At(2));
@@ -32,6 +33,7 @@ TEST(KeyIndexTest, WhatIsNotInAWholeIndexDoesNotExist) {
 
 TEST(KeyIndexTest, CountersOfAnySizeComeBack) {
   KeyIndex index(kFew);
+  index.OnLoaded();
   const std::vector<KeyCounters> all{
       {},
       {.create_revision = 1, .modified = {.main = 2}, .version = 3, .value_bytes = 1 << 20},
@@ -58,6 +60,7 @@ TEST(KeyIndexTest, CountersOfAnySizeComeBack) {
 
 TEST(KeyIndexTest, KeysThatComeAndGoTakeNoRoomFromTheOthers) {
   KeyIndex index(kFew);
+  index.OnLoaded();
   index.Set("stays", At(1));
   for (uint64_t i = 2; i < 20'000; ++i) {
     index.Set(StrCat("comes and goes ", i), At(i));
@@ -70,6 +73,7 @@ TEST(KeyIndexTest, KeysThatComeAndGoTakeNoRoomFromTheOthers) {
 
 TEST(KeyIndexTest, ForgetsWhatIsNotUsed) {
   KeyIndex index(kFew);
+  index.OnLoaded();
   index.Set("used", At(1));
   for (uint64_t i = 2; i < 20'000; ++i) {
     index.Set(StrCat("other ", i), At(i));
@@ -84,6 +88,7 @@ TEST(KeyIndexTest, ForgetsWhatIsNotUsed) {
 
 TEST(KeyIndexTest, TheLongestKeysHaveRoom) {
   KeyIndex index(kFew);
+  index.OnLoaded();
   for (char c = 'a'; c <= 'z'; ++c) {
     const std::string key(4096, c);
     index.Set(key, KeyCounters{.lease = 1});
@@ -96,6 +101,7 @@ TEST(KeyIndexTest, NeverSaysWhatIsNotSo) {
   for (uint64_t seed = 1; seed <= 6; ++seed) {
     Random random(seed);
     KeyIndex index(random.Below(3) * 20'000);
+    index.OnLoaded();
     const uint64_t keys = 1 + random.Below(3000);
     std::map<std::string, KeyCounters> model;
     size_t known = 0;
@@ -125,28 +131,31 @@ TEST(KeyIndexTest, NeverSaysWhatIsNotSo) {
   }
 }
 
-TEST(KeyIndexTest, IsLoadedFromTheStore) {
-  paxos::SimulatedFileSystem files(1);
-  OpenStore kv(files);
-  std::vector<std::string> commands;
-  for (int i = 0; i < 100; ++i) commands.push_back(PutCommand(StrCat("k", i), "v"));
-  commands.push_back(DeleteCommand("k7"));
-  kv.Apply(commands);
+TEST(KeyIndexTest, LoadingKeepsNewerEntriesAndStopsWhenFull) {
   KeyIndex index(kFew);
-  index.Load(kv.store());
-  EXPECT_TRUE(index.is_whole());
-  EXPECT_EQ(index.size(), 99u);
-  EXPECT_EQ(index.Find("k0").counters->modified.main, 2u);
-  EXPECT_TRUE(index.Find("k7").is_known);
-  EXPECT_EQ(index.Find("k7").counters, std::nullopt);
+  index.Set("k", At(5));
+  EXPECT_TRUE(index.Load("k", At(2)));
+  EXPECT_EQ(index.Find("k").counters, At(5));
+  EXPECT_FALSE(index.Find("not loaded yet").is_known);
+  uint64_t loaded = 0;
+  while (index.Load(StrCat("more", loaded), At(3))) ++loaded;
+  EXPECT_GT(loaded, 500U);
+  EXPECT_EQ(index.size(), loaded + 1);
+  EXPECT_TRUE(index.has_dropped());
+}
 
-  commands.clear();
-  for (int i = 0; i < 5000; ++i) commands.push_back(PutCommand(StrCat("more", i), "v"));
-  kv.Apply(commands);
-  KeyIndex full(kFew);
-  full.Load(kv.store());
-  EXPECT_FALSE(full.is_whole());
-  EXPECT_GT(full.size(), 500u);
+TEST(KeyIndexTest, MemoryFollowsTheLiveKeysAndNoneIsDroppedBelowTheLimit) {
+  constexpr uint64_t kLive = 10'000;
+  KeyIndex index(64 << 20);
+  index.OnLoaded();
+  for (uint64_t i = 0; i < kLive; ++i) index.Set(StrCat("stays ", i), At(2));
+  for (uint64_t i = 0; i < 200'000; ++i) {
+    index.Set(StrCat("job ", i), At(3));
+    if (i >= kLive) index.Set(StrCat("job ", i - kLive), std::nullopt);
+  }
+  EXPECT_TRUE(index.is_whole());
+  EXPECT_EQ(index.size(), 2 * kLive);
+  EXPECT_LT(index.bytes(), 2U << 20);
 }
 
 }  // namespace

@@ -1,10 +1,12 @@
 #include "kv/keys/newest_records.h"
 
+#include <map>
 #include <string>
 
 #include <gtest/gtest.h>
 
 #include "kv/keys/record_reader.h"
+#include "paxos/base/random.h"
 #include "tests/unit/kv/kv_fixture.h"
 
 namespace decree::kv {
@@ -49,6 +51,44 @@ TEST_F(NewestRecordsTest, WithRoomForAllKeysTheStoreIsNotAskedForThem) {
   Write("unknown", 3, "b");
   EXPECT_EQ(newest.CountersOf("k")->modified.main, 2u);
   EXPECT_EQ(newest.CountersOf("unknown"), std::nullopt);
+}
+
+TEST_F(NewestRecordsTest, KeysThatChangeWhileTheIndexLoadsAreNeverWrong) {
+  Random random(1);
+  std::map<std::string, KeyCounters> model;
+  uint64_t revision = 1;
+  for (int i = 0; i < 2000; i += 2) model[StrCat("k", i)] = Write(StrCat("k", i), ++revision, "v");
+  // The second index is too small for all keys.
+  for (const size_t bytes : {size_t{1} << 20, size_t{0}}) {
+    NewestRecords newest(writes_, {.key_index_bytes = bytes, .index_pages_at_open = 1, .index_page_keys = 100});
+    const auto change_some = [&] {
+      for (int i = 0; i < 100; ++i) {
+        const std::string key = StrCat("k", random.Below(2000));
+        if (random.Below(3) > 0) {
+          newest.Set(key, model[key] = Write(key, ++revision, "v"));
+        } else if (model.erase(key) > 0) {
+          RemoveHead(key);
+          newest.Set(key, std::nullopt);
+        }
+      }
+    };
+    ASSERT_TRUE(newest.is_loading());
+    while (newest.is_loading()) {
+      const std::function<void()> read = newest.BeginLoad(store_->TakeSnapshot());
+      change_some();
+      read();
+      newest.FinishLoad();
+      change_some();
+    }
+    for (int i = 0; i < 2000; ++i) {
+      const auto found = model.find(StrCat("k", i));
+      ASSERT_EQ(newest.CountersOf(StrCat("k", i)), found == model.end() ? std::nullopt : std::optional(found->second))
+          << i;
+    }
+    Write("behind its back", ++revision, "v");
+    EXPECT_EQ(newest.CountersOf("behind its back").has_value(), bytes == 0) << "only a whole index asks no store";
+    RemoveHead("behind its back");
+  }
 }
 
 TEST_F(NewestRecordsTest, WithoutRoomItLooksIntoTheStore) {

@@ -40,6 +40,37 @@ class RangeScanTest : public testing::Test {
 
 TEST_F(RangeScanTest, AnEmptyStoreHasNothing) { EXPECT_EQ(Read({.first = "", .end = ""}, 1, 10), Contents()); }
 
+TEST_F(RangeScanTest, ReadingAheadAndSkippingRecordsChangeNoResult) {
+  Random random(1);
+  Contents contents;
+  // Runs of consecutive revisions in rising and falling key order, which later writes break up.
+  for (int round = 0; round < 30; ++round) {
+    std::vector<std::string> commands;
+    const uint64_t first = random.Between(1200, 1800);
+    for (uint64_t i = 0, keys = random.Between(1, 60); i < keys; ++i) {
+      const std::string key = StrCat(round % 2 == 0 ? first + i : first - i);
+      commands.push_back(PutCommand(key, contents[key] = StrCat(round, "/", key)));
+    }
+    kv_->Apply(commands);
+  }
+  const auto view = kv_->machine().view();
+  for (const size_t ahead : {0, 3, 20, 1000}) {
+    Contents found;
+    const auto keep = [&](std::string_view key, const KeyRecord& record) {
+      return found.emplace(key, record.value).second;
+    };
+    EXPECT_EQ(view->Scan({}, view->state().revision, keep, {.values_ahead = ahead}).value(), std::nullopt);
+    EXPECT_EQ(found, contents) << ahead;
+  }
+  std::vector<std::string> keys;
+  const auto list = [&](std::string_view key, const KeyRecord&) { return !keys.emplace_back(key).empty(); };
+  const KeyRange range{.first = "1300", .end = "1700"};
+  const auto next = view->Scan(range, view->state().revision, list, {.steps_max = 50, .needs_records = false});
+  EXPECT_EQ(next.value(), std::next(contents.lower_bound(range.first), 50)->first);
+  ASSERT_TRUE(view->Scan({**next, range.end}, view->state().revision, list, {.needs_records = false}).ok());
+  EXPECT_EQ(keys.size(), std::distance(contents.lower_bound(range.first), contents.lower_bound(range.end)));
+}
+
 TEST_F(RangeScanTest, BoundsAreInclusiveBelowAndExclusiveAbove) {
   kv_->Apply({PutCommand("a", "1"), PutCommand("b", "2"), PutCommand("c", "3")});
   EXPECT_EQ(Read({.first = "a", .end = "c"}, 4, 10), (Contents{{"a", "1"}, {"b", "2"}}));
