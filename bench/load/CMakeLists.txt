@@ -4,6 +4,7 @@ add_library(decree_bench STATIC
   disk_usage.cc
   histogram.cc
   load.cc
+  parallel_load.cc
   plot.cc
   process_usage.cc
   report.cc
@@ -11,7 +12,7 @@ add_library(decree_bench STATIC
   zipf.cc
 )
 add_library(decree::bench ALIAS decree_bench)
-target_link_libraries(decree_bench PUBLIC decree::paxos_base PRIVATE nlohmann_json::nlohmann_json)
+target_link_libraries(decree_bench PUBLIC decree::paxos_base Threads::Threads PRIVATE nlohmann_json::nlohmann_json)
 
 # The systems that it puts under load.
 add_library(decree_bench_targets STATIC

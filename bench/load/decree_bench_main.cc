@@ -19,7 +19,7 @@
 #include <CLI/CLI.hpp>
 
 #include "bench/load/disk_usage.h"
-#include "bench/load/load.h"
+#include "bench/load/parallel_load.h"
 #include "bench/load/process_usage.h"
 #include "bench/load/report.h"
 #include "bench/load/target.h"
@@ -61,6 +61,7 @@ struct Arguments {
   bool preload = false;
   bool preload_only = false;
   bool is_json = false;
+  size_t threads = 1;
   std::string plot;
   WorkloadOptions workload;
   LoadOptions options;
@@ -72,6 +73,8 @@ void AddOverloadOptions(CLI::App& app, LoadOptions& options) {
                    "Time from the end of the warm-up to the start of the surge", Duration::zero(), Seconds(86'400));
   rpc::AddDuration(app, "--surge-for", options.surge.length, "Duration of the surge", Duration::zero(),
                    Seconds(86'400));
+  app.add_flag("--drop-excess", options.drops_excess,
+               "With --rate: count a request as failed if --in-flight others are unanswered, instead of queueing it");
   app.add_option("--attempts", options.attempts, "Attempts per request, with a pause of 10 ms after each failure")
       ->check(rpc::Between(1, 1000))
       ->capture_default_str();
@@ -122,6 +125,9 @@ void AddOptions(CLI::App& app, rpc::LayeredOptions& shared, Arguments& arguments
                "Decree only: request one message per key in ranges instead of packed pages");
   app.add_option("--channels", arguments.target_options.channels, "Connections to each endpoint")
       ->check(rpc::Between(1, 1000))
+      ->capture_default_str();
+  app.add_option("--threads", arguments.threads, "Client threads, which share the requests and the connections")
+      ->check(rpc::Between(1, 256))
       ->capture_default_str();
   app.option_defaults()->group("Measurement options");
   rpc::AddDuration(app, "--warm-up", arguments.options.warm_up, "Time under load before the measurement starts",
@@ -176,7 +182,14 @@ Status Complete(Arguments& arguments) {
   }
   const ClientOptions client{.endpoints = target.endpoints, .tls = target.tls};
   RETURN_IF_ERROR(client.Validate());
-  return arguments.options.Validate();
+  RETURN_IF_ERROR(arguments.options.Validate());
+  if (arguments.threads > arguments.options.in_flight) {
+    return absl::InvalidArgumentError(StrCat("--threads: ", arguments.threads, " is more than --in-flight ",
+                                             arguments.options.in_flight, "; each thread needs a request"));
+  }
+  // From here on it counts those of one thread.
+  target.channels = (target.channels + arguments.threads - 1) / arguments.threads;
+  return OkStatus();
 }
 
 std::unique_ptr<Target> MakeTarget(const Arguments& arguments) {
@@ -239,11 +252,7 @@ class MachineUsage {
     for (const Process& process : processes_) {
       const auto now = UsageOf(process.pid);
       if (!now.ok() || !process.before) continue;
-      const ProcessUsage& before = *process.before;
-      since.push_back({.name = process.name,
-                       .used = {.cpu = now->cpu - before.cpu,
-                                .resident_bytes = now->resident_bytes,
-                                .switches = now->switches - std::min(now->switches, before.switches)}});
+      since.push_back({.name = process.name, .used = now->Since(*process.before)});
     }
     return since;
   }
@@ -276,7 +285,7 @@ class LiveLine final : public LoadObserver {
     if (is_terminal_) std::cerr << '\n';
   }
 
-  void OnSecond(const Second& second) override {
+  void OnSecond(const Second& second, const Histogram& /*latency*/) override {
     if (!is_terminal_) return;
     std::cerr << "\r\033[K" << (is_measuring_ ? "measuring" : "warming up") << ", second " << ++seconds_ << ": "
               << second.done << " done, p50 " << ToMilliseconds(second.p50) << " ms, p99 " << ToMilliseconds(second.p99)
@@ -302,14 +311,14 @@ int Run(Arguments& arguments) {
   std::ofstream plot;
   if (!arguments.plot.empty()) plot.open(arguments.plot);
   if (!plot) return Fail(absl::UnavailableError("cannot write " + arguments.plot));
-  const std::unique_ptr<Target> target = MakeTarget(arguments);
-  if (const Status connected = target->Connect(kConnectTimeout); !connected.ok()) {
-    return Fail(connected);
+  std::vector<std::unique_ptr<Target>> targets;
+  while (targets.size() < arguments.threads) {
+    targets.push_back(MakeTarget(arguments));
+    if (const Status connected = targets.back()->Connect(kConnectTimeout); !connected.ok()) return Fail(connected);
   }
   MachineUsage machine(arguments.target_options.endpoints);
   LiveLine live(machine);
-  Workload workload(arguments.workload, arguments.options.seed);
-  Load load(*target, workload, arguments.options, live);
+  ParallelLoad load(targets, arguments.workload, arguments.options, live);
   if (arguments.preload || arguments.preload_only) {
     if (const Status loaded = load.Preload(); !loaded.ok()) return Fail(loaded);
     if (arguments.preload_only) return 0;
@@ -318,7 +327,8 @@ int Run(Arguments& arguments) {
                 .load = arguments.load,
                 .options = arguments.options,
                 .workload = arguments.workload,
-                .channels = arguments.target_options.channels,
+                .channels = arguments.target_options.channels * arguments.threads,
+                .threads = arguments.threads,
                 .result = load.Run(),
                 .processes = {},
                 .disk_bytes = {}};

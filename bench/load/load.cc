@@ -26,8 +26,15 @@ Status LoadOptions::Validate() const {
     return absl::InvalidArgumentError(StrCat("surge is ", surge.rate, "; it must be from 0 to ", kRateMax));
   }
   if (surge.rate > 0 && rate == 0) return absl::InvalidArgumentError("a surge needs a rate before and after it");
+  if (drops_excess && rate == 0) return absl::InvalidArgumentError("--drop-excess needs --rate");
   if (duration <= Duration::zero()) return absl::InvalidArgumentError("duration must be above 0");
   return OkStatus();
+}
+
+void Second::SetLatency(const Histogram& latency) {
+  p50 = latency.Percentile(50);
+  p99 = latency.Percentile(99);
+  max = latency.max();
 }
 
 Histogram LoadResult::All() const {
@@ -144,7 +151,7 @@ Load::~Load() { AwaitIdle(); }
 Status Load::Preload() {
   phase_ = Phase::kPreload;
   last_success_ = clock_.Now();
-  const uint64_t keys = workload_.keys();
+  const uint64_t keys = workload_.keys_in_part();
   for (uint64_t told = 0; written_ < keys;) {
     const Time now = clock_.Now();
     if (now - last_success_ > kPreloadPatience) {
@@ -209,8 +216,19 @@ void Load::StartWhatIsDue(Time now) {
       slot.Start({Kind::kPut, rewrite_.back()}, due);
       rewrite_.pop_back();
     } else {
-      slot.Start({Kind::kPut, next_key_++}, due);
+      slot.Start({Kind::kPut, workload_.KeyInPart(next_key_++)}, due);
     }
+  }
+  if (phase_ != Phase::kRun || options_.rate == 0 || !options_.drops_excess) return;
+  static const Reply kDropped{.status = absl::CancelledError("dropped by the client, which has --in-flight requests")};
+  for (DrawDue(now); !due_.empty(); due_.pop_front()) Note(Kind::kGet, {}, kDropped, now);
+}
+
+void Load::DrawDue(Time now) {
+  while (next_due_ <= now) {
+    due_.push_back(next_due_);
+    const double unit = (static_cast<double>(random_.Next() >> 11) + 1) * 0x1.0p-53;  // (0, 1]
+    next_due_ += Duration(static_cast<int64_t>(-std::log(unit) / RateAt(next_due_) * 1e9));
   }
 }
 
@@ -218,13 +236,9 @@ void Load::StartWhatIsDue(Time now) {
 bool Load::TakeDue(Time now, Time& due) {
   due = now;
   if (phase_ == Phase::kIdle) return false;
-  if (phase_ == Phase::kPreload) return !rewrite_.empty() || next_key_ < workload_.keys();
+  if (phase_ == Phase::kPreload) return !rewrite_.empty() || next_key_ < workload_.keys_in_part();
   if (options_.rate == 0) return true;
-  while (next_due_ <= now) {
-    due_.push_back(next_due_);
-    const double unit = (static_cast<double>(random_.Next() >> 11) + 1) * 0x1.0p-53;  // (0, 1]
-    next_due_ += Duration(static_cast<int64_t>(-std::log(unit) / RateAt(next_due_) * 1e9));
-  }
+  DrawDue(now);
   if (due_.empty()) return false;
   due = due_.front();
   due_.pop_front();
@@ -292,11 +306,9 @@ void Load::Note(Kind kind, Duration latency, const Reply& reply, Time now) {
 void Load::CloseSecond() {
   Second second = std::exchange(second_, {});
   const Histogram latency = std::exchange(second_latency_, {});
-  second.p50 = latency.Percentile(50);
-  second.p99 = latency.Percentile(99);
-  second.max = latency.max();
+  second.SetLatency(latency);
   if (is_measuring_) result_.seconds.push_back(second);
-  observer_.OnSecond(second);
+  observer_.OnSecond(second, latency);
 }
 
 void Load::AwaitIdle() {

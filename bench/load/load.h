@@ -6,7 +6,7 @@
 // when they were due, so that a target that stalls is not spared those that it kept from being sent.
 // (Tene's "coordinated omission".)
 //
-// One thread, the target's.
+// For one thread at a time, like the target.
 
 #include <array>
 #include <cstdint>
@@ -40,6 +40,8 @@ struct LoadOptions {
   } surge{};
   // How often a request that fails is sent, with next to no pause, as a careless client would.
   int attempts = 1;
+  // In the open loop, a request that is due while `in_flight` others are unanswered fails instead of waiting.
+  bool drops_excess = false;
   Duration warm_up = Seconds(2);  // Not measured.
   Duration duration = Seconds(10);
   uint64_t seed = 1;
@@ -53,6 +55,8 @@ struct Second {
   uint64_t errors = 0;
   uint64_t retries = 0;
   Duration p50{}, p99{}, max{};
+
+  void SetLatency(const Histogram& latency);
 };
 
 struct LoadResult {
@@ -81,7 +85,7 @@ class LoadObserver {
   // After the warm-up, and at the end.
   virtual void OnMeasuringBegins() {}
   virtual void OnMeasuringEnds() {}
-  virtual void OnSecond(const Second&) {}
+  virtual void OnSecond(const Second&, const Histogram& /*latency*/) {}
 };
 
 class Load {
@@ -90,7 +94,7 @@ class Load {
   Load(Target& target, Workload& workload, const LoadOptions& options, LoadObserver& observer);
   ~Load();
 
-  // Writes every key of the workload once. Fails if nothing succeeds for half a minute.
+  // Writes every key of the workload's part once. Fails if nothing succeeds for half a minute.
   Status Preload();
   // Warm-up, then measurement.
   LoadResult Run();
@@ -103,6 +107,7 @@ class Load {
 
   void StartWhatIsDue(Time now);
   bool TakeDue(Time now, Time& due);
+  void DrawDue(Time now);
   double RateAt(Time time) const;
   void OnDone(Slot& slot, const Reply& reply, Time now);
   void Note(Kind kind, Duration latency, const Reply& reply, Time now);

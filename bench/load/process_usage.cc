@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <charconv>
 #include <filesystem>
 #include <fstream>
@@ -70,6 +71,26 @@ bool HasOneOf(const fs::path& process, const std::set<std::string>& sockets) {
 
 fs::path ProcOf(pid_t pid) { return fs::path("/proc") / std::to_string(pid); }
 
+std::string NameIn(const fs::path& directory) {
+  std::string name = ReadFile(directory / "comm");
+  if (!name.empty() && name.back() == '\n') name.pop_back();
+  return name;
+}
+
+// Of a process or a thread; nothing if it has ended.
+std::optional<Duration> CpuIn(const fs::path& directory) {
+  const std::string stat = ReadFile(directory / "stat");
+  const size_t name_end = stat.rfind(')');  // the name may hold anything, but what follows holds none
+  if (name_end == std::string::npos) return std::nullopt;
+  // proc(5): fields 3 to 13, then user and system time in clock ticks.
+  std::istringstream fields(stat.substr(name_end + 1));
+  std::string skipped;
+  for (int field = 3; field <= 13; ++field) fields >> skipped;
+  uint64_t user_ticks = 0, system_ticks = 0;
+  fields >> user_ticks >> system_ticks;
+  return Seconds(1) * (user_ticks + system_ticks) / sysconf(_SC_CLK_TCK);
+}
+
 }  // namespace
 
 std::optional<pid_t> ListenerOn(uint16_t port) {
@@ -86,30 +107,30 @@ std::optional<pid_t> ListenerOn(uint16_t port) {
   return std::nullopt;
 }
 
-std::string ProcessName(pid_t pid) {
-  std::string name = ReadFile(ProcOf(pid) / "comm");
-  if (!name.empty() && name.back() == '\n') name.pop_back();
-  return name;
+std::string ProcessName(pid_t pid) { return NameIn(ProcOf(pid)); }
+
+ProcessUsage ProcessUsage::Since(const ProcessUsage& before) const {
+  ProcessUsage since = *this;
+  since.cpu -= before.cpu;
+  since.switches -= std::min(switches, before.switches);
+  for (auto& [name, used] : since.threads) {
+    if (const auto earlier = before.threads.find(name); earlier != before.threads.end())
+      used -= std::min(used, earlier->second);
+  }
+  std::erase_if(since.threads, [](const auto& thread) { return thread.second == Duration::zero(); });
+  return since;
 }
 
 StatusOr<ProcessUsage> UsageOf(pid_t pid) {
-  const std::string stat = ReadFile(ProcOf(pid) / "stat");
-  const size_t name_end = stat.rfind(')');  // the name may hold anything, but what follows holds none
-  if (name_end == std::string::npos) {
-    return absl::NotFoundError(StrCat("process ", pid, " has ended"));
-  }
-  // proc(5): fields 3 to 13, then user and system time in clock ticks.
-  std::istringstream fields(stat.substr(name_end + 1));
-  std::string skipped;
-  for (int field = 3; field <= 13; ++field) fields >> skipped;
-  uint64_t user_ticks = 0, system_ticks = 0;
-  fields >> user_ticks >> system_ticks;
-
+  const std::optional<Duration> cpu = CpuIn(ProcOf(pid));
+  if (!cpu.has_value()) return absl::NotFoundError(StrCat("process ", pid, " has ended"));
   ProcessUsage usage;
-  usage.cpu = Seconds(1) * (user_ticks + system_ticks) / sysconf(_SC_CLK_TCK);
+  usage.cpu = *cpu;
   usage.resident_bytes = NumberAfter(ReadFile(ProcOf(pid) / "status"), "VmRSS:") * 1024;
   std::error_code error;
   for (fs::directory_iterator it(ProcOf(pid) / "task", error), end; !error && it != end; it.increment(error)) {
+    const std::string name = it->path().filename() == std::to_string(pid) ? "main" : NameIn(it->path());
+    usage.threads[name] += CpuIn(it->path()).value_or(Duration::zero());
     const std::string status = ReadFile(it->path() / "status");
     usage.switches +=
         NumberAfter(status, "voluntary_ctxt_switches:") + NumberAfter(status, "nonvoluntary_ctxt_switches:");

@@ -2,6 +2,7 @@
 // What processes of this machine have used, from /proc.
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 
@@ -16,6 +17,11 @@ struct ProcessUsage {
   Duration cpu{};  // user and system, all threads that have run in it
   uint64_t resident_bytes = 0;
   uint64_t switches = 0;  // of threads that still run, voluntary or not
+  // By name, of threads that still run; the main thread is "main". Threads of one name are added up.
+  std::map<std::string, Duration> threads = {};
+
+  // What was used after `before`. The memory is the present one.
+  ProcessUsage Since(const ProcessUsage& before) const;
 };
 
 // The process that listens on a TCP port of this machine, if it can be found: it may be another user's.

@@ -69,7 +69,8 @@ void PrintTable(const Report& report, std::ostream& out) {
   out << std::fixed << std::setprecision(0) << report.load << " on " << report.target << ": " << report.throughput()
       << " operations/s";
   if (report.options.rate > 0) out << " of " << report.options.rate << " due";
-  out << ", " << report.options.in_flight << " in flight, " << report.channels << " channels\n\n"
+  out << ", " << report.options.in_flight << " in flight, " << report.channels << " channels"
+      << (report.threads > 1 ? StrCat(", ", report.threads, " threads") : "") << "\n\n"
       << "latency, us      count       p50       p90       p99     p99.9        max\n";
   ForEachKind(result, [&out](std::string_view kind, const Histogram& latency) { PrintLatency(kind, latency, out); });
   out << "\nlongest time without an answer: " << ToMilliseconds(result.longest_gap) << " ms\n";
@@ -106,6 +107,7 @@ std::string ToJson(const Report& report) {
             {"in_flight", report.options.in_flight},
             {"rate", report.options.rate},
             {"channels", report.channels},
+            {"threads", report.threads},
             {"keys", report.workload.keys},
             {"key_bytes", report.workload.key_bytes},
             {"value_bytes", report.workload.value_bytes},
@@ -127,11 +129,14 @@ std::string ToJson(const Report& report) {
   json["swaps_repeated"] = result.swaps_repeated;
   json["processes"] = Json::array();
   for (const ProcessShare& process : report.processes) {
+    Json threads = Json::object();
+    for (const auto& [name, cpu] : process.used.threads) threads[name] = Per(Microseconds(cpu), report.operations());
     json["processes"].push_back(
         {{"name", process.name},
          {"cpu_us_per_operation", Per(Microseconds(process.used.cpu), report.operations())},
          {"switches_per_operation", Per(static_cast<double>(process.used.switches), report.operations())},
-         {"resident_mib", Mebibytes(process.used.resident_bytes)}});
+         {"resident_mib", Mebibytes(process.used.resident_bytes)},
+         {"thread_cpu_us_per_operation", threads}});
   }
   if (const std::optional<double> amplification = report.write_amplification()) {
     json["disk_bytes_per_payload_byte"] = *amplification;
@@ -145,7 +150,7 @@ std::string ToJson(const Report& report) {
                                  {"p99_us", Microseconds(second.p99)},
                                  {"max_us", Microseconds(second.max)}});
   }
-  return json.dump(2) + "\n";
+  return json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
 }
 
 std::string PlotOverTime(const Report& report) {

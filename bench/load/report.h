@@ -23,6 +23,7 @@ struct Report {
   LoadOptions options;
   WorkloadOptions workload;
   size_t channels = 0;
+  size_t threads = 1;
   LoadResult result;
   std::vector<ProcessShare> processes;  // the client is the first
   // What this machine's disks wrote meanwhile; nothing if no server is known to be here.

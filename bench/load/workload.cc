@@ -104,8 +104,8 @@ Status WorkloadOptions::Validate() const {
   return CheckWithin("value-size", value_bytes, 0, kValueBytesMax);
 }
 
-Workload::Workload(const WorkloadOptions& options, uint64_t seed)
-    : options_(options), random_(seed), keys_(options.keys) {
+Workload::Workload(const WorkloadOptions& options, uint64_t seed, uint64_t part, uint64_t parts)
+    : options_(options), part_(part), parts_(parts), random_(seed), keys_(options.keys) {
   for (const double share : options_.shares) total_ += share;
   if (options_.distribution != Keys::kUniform) zipf_.emplace(options_.keys, kZipfExponent);
   noise_.resize(kNoiseBytes + kValueBytesMax);
@@ -121,7 +121,7 @@ Workload::Request Workload::Next() {
     if (point < options_.shares[i]) break;
     point -= options_.shares[i];
   }
-  if (kind == Kind::kInsert) return {kind, keys_++};
+  if (kind == Kind::kInsert) return {kind, std::exchange(keys_, keys_ + parts_) + part_};
   if (kind == Kind::kRange && options_.ranges_vary) return {kind, NextKey(), random_.Between(1, kRangeKeys)};
   return {kind, NextKey()};
 }

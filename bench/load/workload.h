@@ -63,13 +63,16 @@ class Workload {
     uint64_t range_keys = kRangeKeys;
   };
 
-  // `options` are valid.
-  Workload(const WorkloadOptions& options, uint64_t seed);
+  // `options` are valid. Several workloads share the keys to preload and to insert, each as one of `parts`.
+  Workload(const WorkloadOptions& options, uint64_t seed, uint64_t part = 0, uint64_t parts = 1);
 
   Request Next();
   bool Has(Kind kind) const { return options_.Has(kind); }
   // How many keys there are by now.
   uint64_t keys() const { return keys_; }
+  // This part's share of the initial keys.
+  uint64_t keys_in_part() const { return (options_.keys + parts_ - 1 - part_) / parts_; }
+  uint64_t KeyInPart(uint64_t index) const { return index * parts_ + part_; }
 
   // The key's bytes, `key_bytes` long.
   std::string KeyAt(uint64_t key) const;
@@ -80,6 +83,8 @@ class Workload {
   uint64_t NextKey();
 
   const WorkloadOptions options_;
+  const uint64_t part_;
+  const uint64_t parts_;
   double total_ = 0;
   Random random_;
   std::optional<Zipf> zipf_;

@@ -18,6 +18,8 @@ read_options() {
       numbers) pattern="$number( $number)*" wanted='whole numbers, such as "1 64"' ;;
       size) pattern="$number(B|KiB|MiB)?" wanted="a size, such as 256B or 1KiB" ;;
       systems) pattern='(decree|etcd)( (decree|etcd))?' wanted='decree, etcd or "decree etcd"' ;;
+      limit) pattern='(disk|cpu)' wanted='disk or cpu' ;;
+      load) pattern='(put|get)' wanted='put or get' ;;
       directory | file) pattern=.+ wanted="a ${BASH_REMATCH[1]}" ;;
     esac
     [[ ${2:-} =~ ^$pattern$ ]] || wrong_usage "$1 needs $wanted"

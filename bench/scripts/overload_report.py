@@ -6,7 +6,7 @@ import statistics
 import sys
 from dataclasses import dataclass
 
-COLOURS = ["#1f5fa8", "#2a8f5a", "#d9541f"]
+COLOURS = ["#1f5fa8", "#2a8f5a", "#7a4fa3", "#d9541f"]
 WIDTH, PANEL_HEIGHT, MARGIN = 800, 170, 60
 
 
@@ -50,12 +50,12 @@ def row(run, begin, end):
              seconds_until(lambda some: 0 < min(some) and max(some) <= 2 * statistics.median(p50[:begin]), p50[end:])]
     if not run.after:
         return cells + ["", ""]
-    late = run.grown(lambda node: node["writes"]["late"]) / run.grown(lambda node: node["writes"]["proposed"])
+    late = run.grown(lambda node: node["writes"]["late"]) / max(run.grown(lambda node: node["writes"]["proposed"]), 1)
     return cells + ["%.2f %%" % (100 * late), "yes" if run.before[0]["ballot"] == run.after[0]["ballot"] else "no"]
 
 
 def print_table(runs, begin, end):
-    print("| | capacity, puts/s | goodput in the surge | its median, ms | refusal, ms | 95 % of goodput after "
+    print("| | capacity, 1/s | goodput in the surge | its median, ms | refusal, ms | 95 % of goodput after "
           "| usual latency after | carried out too late | same leader |")
     print("| --- |" + " ---: |" * 8)
     for run in runs:
@@ -92,7 +92,7 @@ def draw(runs, begin, end):
         yield '<rect x="%d" y="12" width="12" height="12" fill="%s"/>' % (MARGIN + 160 * i, COLOURS[i])
         yield text(MARGIN + 160 * i + 16, 22, run.name)
     goodput = [[done / run.capacity for done in run.each_second("done")] for run in runs]
-    yield from panel(MARGIN, "puts answered in time, by capacity; 0.7 are due, and 3 in the grey", goodput,
+    yield from panel(MARGIN, "requests answered in time, by capacity; 0.7 are due, and 3 in the grey", goodput,
                      [(part / 4, "%.2f" % (part / 4)) for part in range(6)], begin, end)
     medians = [[math.log10(us / 1000) if us > 0 else None for us in run.each_second("p50_us")] for run in runs]
     yield from panel(2 * MARGIN + PANEL_HEIGHT, "their median time over all attempts, ms", medians,

@@ -1,13 +1,14 @@
 # For the scripts beside it: three nodes of Decree or of etcd whose syncs take longer. They set $top and $bin. Syncs of
 # etcd, which no preloaded library reaches, are held up by strace(1).
+# If they set the array $node_core, it is a command that the nodes run under.
 
 command -v strace >/dev/null || fail "strace is missing: run ./deploy/packages.sh --bench"
 need_built decree-bench
 [ -e "$bin/libslow_sync.so" ] || fail "$bin/libslow_sync.so is missing; build it: ./deploy/build.sh slow_sync"
 
 nodes=$(mktemp -d)
-decree_cluster() { "$top/deploy/cluster.sh" --data "$nodes/decree" --base-port 17001 "$@"; }
-etcd_cluster() { "$top/bench/scripts/etcd_cluster.sh" --data "$nodes/etcd" "$@"; }
+decree_cluster() { "${node_core[@]}" "$top/deploy/cluster.sh" --data "$nodes/decree" --base-port 17001 "$@"; }
+etcd_cluster() { "${node_core[@]}" "$top/bench/scripts/etcd_cluster.sh" --data "$nodes/etcd" "$@"; }
 trap 'decree_cluster wipe; etcd_cluster wipe; rm -rf "$nodes"' EXIT
 
 # Sets $endpoints.

@@ -8,6 +8,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "bench/load/parallel_load.h"
+
 namespace decree::bench {
 namespace {
 
@@ -77,7 +79,7 @@ class LoadTest : public ::testing::Test, public LoadObserver {
   }
 
   void OnPreloaded(uint64_t written, uint64_t) override { written_ = written; }
-  void OnSecond(const Second& second) override { told_ += second.done; }
+  void OnSecond(const Second& second, const Histogram&) override { told_ += second.done; }
 
   FakeTarget target_;
   bool preload_ = false;
@@ -94,6 +96,39 @@ TEST_F(LoadTest, AClosedLoopKeepsSoManyInFlight) {
   EXPECT_EQ(result.not_found, result.All().count());
   // What was answered in the warm-up is told of, and not measured.
   EXPECT_GT(told_, result.All().count());
+}
+
+TEST_F(LoadTest, ThreadsShareTheRequestsAndKeysAndTheirResultsAddUp) {
+  std::vector<std::unique_ptr<Target>> targets;
+  for (int i = 0; i < 3; ++i) targets.push_back(std::make_unique<FakeTarget>());
+  WorkloadOptions workload{.keys = 50};
+  ASSERT_TRUE(workload.SetMix("insert=1").ok());
+  ParallelLoad load(targets, workload, {.in_flight = 7, .warm_up = Milliseconds(20), .duration = Milliseconds(300)},
+                    *this);
+  ASSERT_TRUE(load.Preload().ok());
+  EXPECT_EQ(written_, 50U);
+  const LoadResult result = load.Run();
+  size_t in_flight = 0;
+  uint64_t puts = 0;
+  std::map<std::string, uint64_t> keys;
+  for (const auto& target : targets) {
+    auto& fake = static_cast<FakeTarget&>(*target);
+    in_flight += fake.most_in_flight;
+    puts += fake.seen[Kind::kPut];
+    keys.merge(fake.revisions);
+  }
+  EXPECT_EQ(in_flight, 7U);
+  EXPECT_EQ(keys.size(), puts) << "no key is written twice";
+  ASSERT_EQ(result.seconds.size(), 1U);
+  EXPECT_EQ(result.seconds[0].done, result.All().count());
+  EXPECT_EQ(result.seconds[0].p99, result.All().Percentile(99));
+}
+
+TEST_F(LoadTest, AnOpenLoopCanDropWhatExceedsItsRequestsInFlight) {
+  target_.delay = Milliseconds(20);
+  const LoadResult result = Run("get=1", {.in_flight = 2, .rate = 2000, .drops_excess = true});
+  EXPECT_EQ(target_.most_in_flight, 2U);
+  EXPECT_GT(result.errors.at("CANCELLED"), result.All().count());
 }
 
 TEST_F(LoadTest, PreloadWritesEveryKeyOnceThoughSomeFail) {

@@ -57,6 +57,7 @@ TEST(ProcessUsageTest, CountsWhatThisProcessUses) {
   ASSERT_TRUE(after.ok());
   EXPECT_GE(after->cpu - before->cpu, Milliseconds(80));
   EXPECT_GE(after->switches, before->switches);
+  EXPECT_GE(after->Since(*before).threads.at("main"), Milliseconds(80));
 }
 
 TEST(ProcessUsageTest, AProcessThatIsNotThereIsAnError) {
