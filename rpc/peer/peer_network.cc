@@ -29,7 +29,7 @@ void PeerNetwork::Open(Methods& methods, paxos::Node& node, PeerService::OnForwa
 void PeerNetwork::AfterTurn() {
   if (node_ != nullptr && followed_at_ != node_->replica().configured_at()) Follow();
   incoming_.Flush();
-  incoming_.ReadOn();
+  incoming_.ReadOn(loop_.Now() - loop_.woke_at());
 }
 
 void PeerNetwork::Follow() {

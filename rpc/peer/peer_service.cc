@@ -22,6 +22,9 @@ constexpr size_t kHelloBytesMax = 64 << 10;
 // A frame from this size on is read together with the next one. It fills much of the stream's window, so the peer could
 // otherwise send little more than one in each turn of the loop.
 constexpr size_t kLargeFrameBytes = 16 << 10;
+// After an iteration this long, small frames are read together too. A peer may send several during each such iteration,
+// and with one read in each the node would hear it later and later, and finally take it for silent.
+constexpr Duration kLongIteration = Milliseconds(2);
 // The most to read in this way in one turn.
 constexpr size_t kReadOnBytesMax = 4 << 20;
 // A frame that waited for long may hold many small messages, but no node sends more fields.
@@ -168,12 +171,13 @@ void PeerService::Open(Methods& methods, const paxos::Replica& replica, OnMessag
 
 void PeerService::ReadBehind(Incoming& stream, size_t bytes) {
   read_on_bytes_ += bytes;
-  if (bytes >= kLargeFrameBytes && read_on_bytes_ < kReadOnBytesMax) return stream.ReadOn();
+  if ((bytes >= kLargeFrameBytes || is_behind_) && read_on_bytes_ < kReadOnBytesMax) return stream.ReadOn();
   to_read_.push_back(stream.Share());
 }
 
-void PeerService::ReadOn() {
+void PeerService::ReadOn(Duration iteration) {
   read_on_bytes_ = 0;
+  is_behind_ = iteration >= kLongIteration;
   for (const std::shared_ptr<Incoming>& stream : std::exchange(to_read_, {})) stream->ReadOn();
 }
 

@@ -49,8 +49,9 @@ class PeerService {
   // takes long.
   void Flush() { streams_.FlushBatches(); }
   // Reads the next frames. Call it when the last ones have been handled and answered: gRPC acknowledges each message as
-  // soon as it is taken off a stream, and answers should not wait behind that.
-  void ReadOn();
+  // soon as it is taken off a stream, and answers should not wait behind that. `iteration` is how long the loop has
+  // worked since it woke up.
+  void ReadOn(Duration iteration);
   size_t streams() const { return streams_.size(); }
   // The nodes that have streams here, and the addresses that they have named for themselves.
   std::map<paxos::NodeId, std::string> Callers() const;
@@ -68,7 +69,7 @@ class PeerService {
   // Makes `stream` the current one of its peer and kind.
   void Register(Incoming& stream);
   void Remove(const Incoming& stream);
-  // Reads the frame behind one of `bytes`: at once if that was large, otherwise in `ReadOn`.
+  // Reads the frame behind one of `bytes`: at once if that was large or the loop is behind, otherwise in `ReadOn`.
   void ReadBehind(Incoming& stream, size_t bytes);
 
   EventLoop& loop_;
@@ -81,6 +82,7 @@ class PeerService {
   StreamGroup streams_;
   std::vector<std::shared_ptr<Incoming>> to_read_;  // streams whose next frame is to be read
   size_t read_on_bytes_ = 0;                        // taken since the last `ReadOn`
+  bool is_behind_ = false;
   std::map<std::pair<paxos::NodeId, v1::StreamKind>, Incoming*> current_;
   RecentProblems problems_;
 };

@@ -82,7 +82,7 @@ class ForwarderTest : public testing::Test {
       loop_.Poll(clock_.Now() + Milliseconds(20));
       loop_.timers().RunDue(clock_.Now());
       service_.Flush();
-      service_.ReadOn();
+      service_.ReadOn(Duration::zero());
     }
   }
   // Ends n1.

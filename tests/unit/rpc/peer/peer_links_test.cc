@@ -56,7 +56,7 @@ class PeerLinksTest : public testing::Test {
     while (!condition()) {
       ASSERT_LT(clock_.Now(), limit);
       GoRound(loop_);
-      service_.ReadOn();
+      service_.ReadOn(Duration::zero());
     }
   }
   void AwaitStream() {

@@ -75,7 +75,7 @@ class PeerServiceTest : public testing::Test {
   void Turn() {
     GoRound(loop_);
     service_.Flush();
-    if (reads_on_) service_.ReadOn();
+    if (reads_on_) service_.ReadOn(Duration::zero());
   }
   void AwaitMessages(size_t count) {
     while (received_.size() < count) Turn();
@@ -140,6 +140,15 @@ TEST_F(PeerServiceTest, OnlyWhatComesBehindALargeFrameIsReadInTheSameTurn) {
   EXPECT_EQ(received_.size(), 2u);
   reads_on_ = true;
   AwaitMessages(3);
+}
+
+TEST_F(PeerServiceTest, AfterALongIterationAllWaitingFramesAreRead) {
+  Caller::Call& stream = Open(2);
+  reads_on_ = false;
+  for (uint64_t probe = 1; probe <= 10; ++probe) caller_->Write(stream, Batch(2, probe));
+  service_.ReadOn(Milliseconds(30));
+  AwaitMessages(10);
+  EXPECT_EQ(received_.size(), 10U);
 }
 
 TEST_F(PeerServiceTest, OneTurnReadsALimitedNumberOfLargeFrames) {
