@@ -12,6 +12,7 @@
 #   processes      the long process tests: slow links and disks, overload, rolling restarts
 #   hostile        clients that flood, stall or never read
 #   soak           a cluster under load and faults for a minute
+#   front-threads  the process tests of the parts above, with four front threads instead of none
 #   planted-bugs   checks that the simulator finds each deliberate bug
 #   sanitizers     the address, undefined behaviour and thread sanitizers
 #   fuzz           each fuzz target for a minute
@@ -29,8 +30,8 @@ set -euo pipefail
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 build=${BUILD_DIR:-$top/build}
 
-readonly all_parts=(quick simulation processes hostile soak planted-bugs sanitizers fuzz libraries
-  etcd monitoring packages hosts containers lint)
+readonly all_parts=(quick simulation processes hostile soak front-threads planted-bugs sanitizers fuzz
+  libraries etcd monitoring packages hosts containers lint)
 readonly skipped=77  # the exit code of a part that cannot run here
 
 usage_error() { echo "run.sh: $*; see run.sh --help" >&2; exit 2; }
@@ -41,7 +42,8 @@ run_ctest() {  # LABELS [CTEST_OPTION...]
   cores=$("$top/deploy/jobs.sh")
   "$top/deploy/packages.sh" --tests &&
     "$top/deploy/build.sh" "${settings[@]}" &&
-    ctest --test-dir "$build" --output-on-failure --no-tests=error --parallel $((3 * cores)) -L "^($1)\$" "${@:2}"
+    DECREED_FRONT_THREADS=${front_threads:-0} \
+      ctest --test-dir "$build" --output-on-failure --no-tests=error --parallel $((3 * cores)) -L "^($1)\$" "${@:2}"
 }
 
 # Parallel tests can stall each other's syncs for longer than an election timeout, so the quick tier keeps its data in
@@ -58,6 +60,7 @@ run_part() {  # NAME [CTEST_OPTION...]
     simulation) run_ctest long-sim "${@:2}" ;;
     processes) run_ctest long-cluster "${@:2}" ;;
     hostile | soak) run_ctest "$@" ;;
+    front-threads) front_threads=4 run_ctest 'cluster|long-cluster|hostile|soak' "${@:2}" ;;
     planted-bugs) "$top/tests/sim/planted_bugs.sh" "${@:2}" ;;
     libraries) "$top/tests/current_libraries.sh" "${@:2}" ;;
     etcd) "$top/tests/etcd/run.sh" "${@:2}" ;;

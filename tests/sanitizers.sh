@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Runs tests once more in instrumented builds:
 #   address, undefined   all unit tests, and a short simulation with 3 and with 5 nodes
-#   thread               the unit tests of rpc/, and processes whose threads are the server's own
+#   thread               the unit tests of rpc/, and processes whose threads are the server's own, with no front
+#                        threads and with four
 # With --build-only, it builds them and runs nothing.
 # BUILD_DIR names another build directory than ./build; the instrumented ones stand beside it.
 set -euo pipefail
@@ -39,12 +40,15 @@ timeout 300 "$thread/bin/rpc_test" --gtest_brief=1 \
   --gtest_filter=-PipelineTest.LargeRequestsAreSpreadOverBatches:ForwarderTest.LargeOnesAreFewerAtOnce || failed=1
 # The memory that the sanitizer itself takes is no reason to reset connections.
 export DECREED=$thread/bin/decreed DECREED_MEMORY=64GiB
-timeout 600 "$build/bin/cluster_test" --gtest_brief=1 \
-  --gtest_filter='HandOverTest.*:StandardServicesTest.*:ClusterTest.Sigterm*:SessionTest.Old*:RangeTest.Pages*:TransactionTest.A*:PipelineTest.*:-HandOverTest.*AtOnce' ||
-  failed=1
-PYTHONPATH=$top/tests/process/support DECREE_BIN=$build/bin timeout 600 "$top/tests/process/scripts/http_test.py" \
-  Server Probes.test_without_a_quorum Probes.test_during_shutdown || failed=1
-PYTHONPATH=$top/tests/process/support DECREE_BIN=$build/bin timeout 600 "$top/tests/etcd/api_test.py" Gateway || failed=1
+for threads in 0 4; do
+  export DECREED_FRONT_THREADS=$threads
+  timeout 600 "$build/bin/cluster_test" --gtest_brief=1 \
+    --gtest_filter='HandOverTest.*:StandardServicesTest.*:ClusterTest.Sigterm*:SessionTest.Old*:RangeTest.Pages*:TransactionTest.A*:PipelineTest.*:-HandOverTest.*AtOnce' ||
+    failed=1
+  PYTHONPATH=$top/tests/process/support DECREE_BIN=$build/bin timeout 600 "$top/tests/process/scripts/http_test.py" \
+    Server Probes.test_without_a_quorum Probes.test_during_shutdown || failed=1
+  PYTHONPATH=$top/tests/process/support DECREE_BIN=$build/bin timeout 600 "$top/tests/etcd/api_test.py" Gateway || failed=1
+done
 if compgen -G "$reports/report*" >/dev/null; then
   cat "$reports"/report*
   failed=1

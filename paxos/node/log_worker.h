@@ -43,6 +43,8 @@ class LogWorker {
   // How long the latest finished piece of work took.
   Duration last_duration() const { return last_duration_; }
 
+  // Treats the disk as slow from now on.
+  void AlwaysHandOut() { is_always_slow_ = true; }
   // While so, nothing is handed out.
   void KeepHere(bool is_needed_here) { is_needed_here_ = is_needed_here; }
   // The log must be here. `done` is called by the node's thread, if only later. `what`: see SlowWork.
@@ -51,7 +53,7 @@ class LogWorker {
   std::optional<BackgroundWork> TakeWork() { return std::exchange(work_, std::nullopt); }
 
  private:
-  bool IsSlow(Time now) const { return now + kLetPass < slow_until_; }
+  bool IsSlow(Time now) const { return is_always_slow_ || now + kLetPass < slow_until_; }
   void NoteDuration(const char* what, Time began, Time ended);
 
   SegmentLog& log_;
@@ -60,6 +62,7 @@ class LogWorker {
   Time slow_until_ = Time::min();
   Duration last_duration_ = Duration::zero();
   bool is_needed_here_ = false;
+  bool is_always_slow_ = false;
   bool is_out_ = false;
   Time out_since_;
   uint64_t bytes_ = 0;  // before it went out

@@ -117,6 +117,8 @@ class Node {
   // kind has a thread of its own, so that writes wait for nothing else.
   std::optional<BackgroundWork> TakeBackgroundWork() { return snapshots_.TakeWork(); }
   std::optional<BackgroundWork> TakeLogWork() { return log_.TakeWork(); }
+  // By default the log is handed out only while the disk is slow.
+  void AlwaysHandOutLogWork() { log_.AlwaysHandOut(); }
   std::optional<BackgroundWork> TakeApplyWork() { return unapplied_.TakeWork(); }
   // To be called when no input is waiting: see SegmentLog::OnIdle.
   void OnIdle();

@@ -42,7 +42,12 @@ class WatchStream : public Stream<In, Out>, private WatchSink {
   // Returns false if it has removed the watch, so that no further fragment follows.
   virtual bool OnUpdate(const WatchUpdate& update) = 0;
 
-  bool IsReady() override { return !this->has_ended() && !this->wire().is_writing() && HasOrAwaitsCapacity(); }
+  bool IsReady() override {
+    // Events gather up to this size while no write is in progress, and then share one.
+    constexpr size_t kWriteBytes = 32 << 10;
+    if (this->has_ended() || this->wire().is_writing()) return false;
+    return (!this->has_unsent() || this->taker().held() < kWriteBytes) && HasOrAwaitsCapacity();
+  }
   void OnClosed() override {
     if (session_ != nullptr) session_->Close();
   }

@@ -1,6 +1,7 @@
 # Admission control, memory budgets and fairness between clients.
 add_library(decree_rpc_limits STATIC
   budget.cc
+  call_queue.cc
   caller_address.cc
   fair_line.cc
   rate_limiter.cc

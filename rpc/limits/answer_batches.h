@@ -4,8 +4,7 @@
 #include <cstddef>
 #include <deque>
 #include <utility>
-
-#include <glog/logging.h>
+#include <vector>
 
 #include "rpc/limits/budget.h"
 
@@ -29,14 +28,19 @@ class AnswerBatches {
   }
 
   bool empty() const { return batches_.empty(); }
-  const Message& front() const { return batches_.front().message; }
-  // Call it once the first batch has been copied out for writing. The batch holds its room until it has left.
+  Message& front() { return batches_.front().message; }
+  // Call it once the first batch has been taken for writing. The batch holds its room until it has left.
   void PopFront() {
-    CHECK(!leaving_) << "two are being written";
-    leaving_ = std::move(batches_.front().room);
+    leaving_bytes_ += batches_.front().room.bytes();
+    leaving_.push_back(std::move(batches_.front().room));
     batches_.pop_front();
   }
-  void OnLeft() { leaving_ = {}; }
+  // Whether another batch may be written together with those that are leaving.
+  bool MayPop() const { return !empty() && leaving_bytes_ < kBatchBytes; }
+  void OnLeft() {
+    leaving_bytes_ = 0;
+    leaving_.clear();
+  }
   // Drops the batches that are not being written.
   void Clear() { batches_.clear(); }
 
@@ -53,7 +57,8 @@ class AnswerBatches {
   };
 
   std::deque<Batch> batches_;
-  Budget::Piece leaving_;
+  std::vector<Budget::Piece> leaving_;
+  size_t leaving_bytes_ = 0;
 };
 
 }  // namespace decree::rpc

@@ -24,7 +24,7 @@ class BackgroundThreads::Task final : public Event {
   void Work() {
     work_();
     work_ = nullptr;
-    alarm_.Set(loop_.queue(), gpr_inf_past(GPR_CLOCK_MONOTONIC), loop_.ExpectedTag(*this));
+    alarm_.Set(loop_.alarm_queue(), gpr_inf_past(GPR_CLOCK_MONOTONIC), loop_.ExpectedTag(*this));
   }
   void OnEvent(bool) override {
     const std::shared_ptr<Task> keep = std::move(self_);

@@ -20,6 +20,7 @@ class Scheduler {
   Scheduler& operator=(const Scheduler&) = delete;
 
   TimerQueue& timers() { return timers_; }
+  const Clock& clock() const { return clock_; }
   Time Now() const { return clock_.Now(); }
   // The time at some moment of this iteration. Many events take less time than reading the clock.
   Time RoughlyNow() {

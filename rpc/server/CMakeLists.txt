@@ -1,5 +1,5 @@
 # The options of `decreed`.
-add_library(decree_server_options STATIC server_options.cc)
+add_library(decree_server_options STATIC machine.cc server_options.cc)
 add_library(decree::server_options ALIAS decree_server_options)
 target_link_libraries(decree_server_options
   PUBLIC decree_kv decree::paxos_node PRIVATE decree::host_port decree::options decree::passwords)

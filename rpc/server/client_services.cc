@@ -86,12 +86,14 @@ void ClientServices::OnForwarded(const ForwardedCall& call) {
 void ClientServices::BeforeTurn() {
   kv_.BeforeTurn();
   kv_api_.Flush();
+  event_streams_.FlushBatches();
 }
 
 void ClientServices::AfterTurn() {
   kv_.AfterTurn();
   coordination_.AfterTurn();
   kv_api_.Flush();
+  event_streams_.FlushBatches();
   admin_.AfterTurn();
   LogNodeProblems();
   if (parts_.node.replica().is_halted()) health_.SetNotServing();

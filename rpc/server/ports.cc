@@ -30,7 +30,8 @@ Port::Options ClientPortOptions(const ServerOptions& options, const PortTls& tls
           .message_bytes_max = kClientMessageBytesMax,
           .memory_max = kClientMemoryMax + options.ExtraStreamBytes(),
           .tls = tls.server_credentials(),
-          .accepts_clear_text = options.client_tls.accepts_clear_text()};
+          .accepts_clear_text = options.client_tls.accepts_clear_text(),
+          .front_threads = options.front_threads};
 }
 
 Port::Options PeerPortOptions(const ServerOptions& options, const PortTls& tls, const FileShares& files,
@@ -152,8 +153,7 @@ void Ports::FillStatus(v1::NodeStatusResponse& status) {
 }
 
 void Ports::FillSnapshot(NodeSnapshot& snapshot) {
-  for (const auto& [path, entry] : client_.methods().entries()) {
-    const Method& method = entry.method;
+  for (const auto& [path, method] : client_.methods().entries()) {
     snapshot.methods[std::string(method.label())] = {.writes = method.access == Access::kWrite,
                                                      .counts = method.metrics->counts()};
   }
@@ -177,6 +177,11 @@ std::optional<std::string> Ports::MoveProblem() const {
 void Ports::ReportProblems(NodeProblems& problems) const {
   AddProblems(v1::Problem::CODE_CONNECTION_LIMIT, client_.Problems(), problems);
   AddProblems(v1::Problem::CODE_CONNECTION_LIMIT, peer_.Problems(), problems);
+  if (client_.IsOverloaded()) {
+    problems.push_back({v1::Problem::CODE_OVERLOAD,
+                        "calls arrive faster than its CPU can serve them, and some are rejected; send fewer, or give "
+                        "it more cores"});
+  }
   AddProblems(v1::Problem::CODE_CERTIFICATE, tls_.client->problems(), problems);
   AddProblems(v1::Problem::CODE_CERTIFICATE, tls_.peer->problems(), problems);
   if (const std::optional<std::string> problem = MoveProblem())

@@ -85,7 +85,8 @@ StatusOr<std::unique_ptr<Server>> Server::Start(const ServerOptions& options, co
             << "' serves: clients=" << server->ports_.client().address() << " peers=" << server->ports_.peer().address()
             << " chosen_index=" << server->node_->replica().chosen_index() << " version=" << options.core.speaks.version
             << " files_max=" << files.limit << " connections_max=" << files.clients
-            << " client_tls=" << options.client_tls.Describe() << " peer_tls=" << options.peer_tls.Describe();
+            << " front_threads=" << options.front_threads << " client_tls=" << options.client_tls.Describe()
+            << " peer_tls=" << options.peer_tls.Describe();
   return server;
 }
 
@@ -106,7 +107,10 @@ Server::Server(const ServerOptions& options, const FileShares& files, Ports::Tls
       log_writer_(loop_, "log"),
       apply_reads_(loop_, "apply-read", kReadThreads),
       exit_timer_(loop_.timers(), [this] { CheckExit(); }),
-      stop_wakeup_(loop_, [this] { is_stopping_ = is_told_to_stop_ = true; }) {}
+      stop_wakeup_(loop_, [this] { is_stopping_ = is_told_to_stop_ = true; }) {
+  // No client keeps this thread busy, so other nodes are heard in time.
+  if (options_.front_threads > 0) loop_.PollOnThread("peer");
+}
 
 Server::~Server() {
   // The queue must be drained even if the start failed half-way.
@@ -119,6 +123,8 @@ Status Server::StartNode(const OnProgress& on_progress) {
   ASSIGN_OR_RETURN(node_, paxos::Node::Start(core, *storage_->log, *storage_->machine, peers_.transport(), clock_,
                                              own_.self.life, RandomNumber(), on_progress));
   node_->WhenLogWriteWaits([this] { HandOutLogWork(); });
+  // With cores to spare, the loop serves reads while the log syncs.
+  if (options_.front_threads > 0) node_->AlwaysHandOutLogWork();
   return OkStatus();
 }
 
@@ -215,6 +221,8 @@ void Server::Step(Time until) {
   services_->BeforeTurn();
   peers_.BeforeTurn();
   maintenance_->BeforeTurn();
+  // The turn may wait for the disk.
+  loop_.FlushMail();
   node_->Turn();
   HandOutWork();
   // A removed node sends its clients elsewhere while it still knows who leads.

@@ -1,9 +1,9 @@
 #pragma once
 // Wires one node together: data directory, event loop, peers, services. Only this file knows all of them.
 //
-// One thread does almost everything. It handles the events that have gathered, gives the node its turn (messages leave,
-// the log is written and synced, entries are applied, requests are answered), and waits for the next event or deadline.
-// Nothing polls.
+// One thread makes every decision, and without front threads it does gRPC's work too. It handles the events that have
+// gathered, gives the node its turn (messages leave, the log is written and synced, entries are applied, requests are
+// answered), and waits for the next event or deadline. Nothing polls.
 
 #include <memory>
 #include <optional>

@@ -21,6 +21,7 @@
 #include "rpc/common/options/tls_flags.h"
 #include "rpc/common/options/units.h"
 #include "rpc/common/version.h"
+#include "rpc/server/machine.h"
 #include "rpc/service/auth/passwords.h"
 
 namespace decree::rpc {
@@ -63,6 +64,10 @@ void AddIdentityOptions(LayeredOptions& all, ServerOptions& options) {
   all.Add("listen-http", options.listen_http,
           "Also serve metrics, probes and the status page at this address, in clear text and without authentication")
       ->check(Address());
+  all.AddAutomaticCount("front-threads", options.front_threads,
+                        "Threads for clients' TLS, HTTP/2, parsing and serialisation. auto is 0 on fewer than four "
+                        "cores, and otherwise the cores less two, up to 8",
+                        0, 64);
   all.BeginGroup("TLS options");
   AddNodeTlsFlags(all, options.client_tls, options.peer_tls);
   all.AddSwitch("prefer-grpc", options.prefers_grpc,
@@ -145,8 +150,7 @@ void AddLimitOptions(LayeredOptions& all, ServerOptions& options) {
                   Seconds(3600));
   all.AddBytes("range-max", options.range_bytes_max, "Maximum size of one response of etcd's API", 8 << 20, 1 << 30);
   all.AddBytes("memory", options.memory_bytes_max,
-               "Memory limit, excluding key-index, record-cache and block-cache. The node resets connections when only "
-               "128 MiB of it remain",
+               "Memory limit, excluding the caches. The node resets connections when only 128 MiB of it remain",
                256 << 20, uint64_t{1} << 40);
 }
 
@@ -188,17 +192,27 @@ void AddStorageOptions(LayeredOptions& all, ServerOptions& options) {
           "A local file that is touched after each good backup. Its time is exported as a metric")
       ->type_name("FILE");
   all.BeginGroup("Cache options");
-  all.AddBytes("key-index", options.memory.key_index_bytes,
-               "Memory for the key index. One MiB holds 25,000 keys of 24 bytes; a put of a key outside the index "
-               "reads the disk",
-               1 << 20, uint64_t{4095} << 20);
-  all.AddBytes("record-cache", options.memory.record_cache_bytes, "Memory for the cache of recently read values",
-               1 << 20, uint64_t{1} << 40);
+  all.AddAutomaticBytes("key-index", options.memory.key_index_bytes,
+                        "Maximum memory for the key index. One MiB holds 23,000 keys of 24 bytes; a put of a key "
+                        "outside the index reads the disk. auto is 1/24 of the memory, at least 48MiB",
+                        1 << 20, uint64_t{4095} << 20);
+  all.AddAutomaticBytes("record-cache", options.memory.record_cache_bytes,
+                        "Maximum memory for recently read values. auto is 1/32 of the memory, from 40MiB to 4095MiB",
+                        1 << 20, uint64_t{1} << 40);
   all.AddBytes("block-cache", options.store.block_cache_bytes,
                "Memory for LevelDB's block cache, which serves reads that miss the record cache", 1 << 20,
                uint64_t{1} << 40);
-  all.Add("open-files-max", options.store.open_files_max, "Maximum number of files that LevelDB keeps open")
-      ->check(Between(64, 1'000'000));
+  all.AddAutomaticCount("open-files-max", options.store.open_files_max,
+                        "Maximum number of files that LevelDB keeps open. Each holds 2 MiB of data. auto is one for "
+                        "each 2 MiB of memory as far as the file limit allows, at least 500",
+                        64, 1'000'000);
+}
+
+void SetAutomaticDefaults(const Machine& machine, ServerOptions& options) {
+  options.front_threads = machine.FrontThreads();
+  options.memory.key_index_bytes = machine.KeyIndexBytes();
+  options.memory.record_cache_bytes = machine.RecordCacheBytes();
+  options.store.open_files_max = static_cast<int>(machine.OpenTables());
 }
 
 void AddLoggingOptions(LayeredOptions& all, ServerOptions& options) {
@@ -482,7 +496,9 @@ Admission::Limits ServerOptions::AdmissionLimits() const {
 }
 
 size_t ServerOptions::MemoryMax() const {
-  const size_t caches = memory.key_index_bytes + memory.record_cache_bytes + store.block_cache_bytes;
+  const auto more_tables = static_cast<size_t>(std::max(store.open_files_max - kv::StoreOptions().open_files_max, 0));
+  const size_t caches =
+      memory.key_index_bytes + memory.record_cache_bytes + store.block_cache_bytes + more_tables * kOpenTableBytes;
   const size_t more_pending =
       core.pending_bytes_max - std::min(core.pending_bytes_max, CoreDefaults().pending_bytes_max);
   const size_t more_ranges = 2 * (range_bytes_max - std::min(range_bytes_max, ResponsePools::kDefaultLargeBytesMax));
@@ -544,6 +560,7 @@ CommandLine ParseCommandLine(const std::vector<std::string>& arguments, std::ost
   bool print_config = false;
   app.add_flag("--print-config", print_config, "Print the effective options as a --config file, and exit")
       ->group(kCommonOptions);
+  SetAutomaticDefaults(Machine::Read(), line.server);
   AddIdentityOptions(all, line.server);
   AddAuthOptions(all, line.server);
   AddProtocolOptions(all, line.server);

@@ -60,6 +60,7 @@ struct ServerOptions {
   HistoryLimits history;
   Duration scrub_every = std::chrono::hours(7 * 24);
 
+  size_t front_threads = 0;
   size_t requests_max = 10'000;
   Duration queue_delay = Milliseconds(50);
   size_t connections_max = 4096;

@@ -1,12 +1,16 @@
 # A node's ports, their connections and certificates, and calls over gRPC.
 add_library(decree_rpc_transport STATIC
+  call_source.cc
   callers.cc
   calls.cc
   connections.cc
   file_limit.cc
+  front.cc
+  grpc_call.cc
   listener.cc
   memory_guard.cc
   method_metrics.cc
+  payload.cc
   port.cc
   port_tls.cc
   protocol.cc

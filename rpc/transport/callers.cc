@@ -18,6 +18,8 @@ constexpr size_t kDropEvery = 64;
 constexpr size_t kRoomShare = 64;
 // The additional weight of a call that has been idle for long: one that has just begun may get its request in a moment.
 constexpr size_t kOldWeight = 3;
+// One slot may complete all calls of a client, which then needs a moment to read the responses.
+constexpr Duration kTimeToTakeResponses = Milliseconds(500);
 
 }  // namespace
 
@@ -71,6 +73,7 @@ void Callers::Connection::OnBusy(CallState& call) {
   if (call.is_long_lived || std::exchange(call.is_busy, true)) return;
   idle_.Remove(1, call.idle_since);
   unserved_ = 0;
+  ++client_->second.busy;
   if (++busy_ == 1) use_->is_busy.store(true, std::memory_order_relaxed);
 }
 
@@ -96,6 +99,7 @@ bool Callers::Connection::MakeLongLived(CallState& call, Time now) {
 }
 
 void Callers::Connection::LeaveBusy(Time now) {
+  --client_->second.busy;
   if (--busy_ > 0) return;
   use_->busy_until.store(now, std::memory_order_relaxed);
   use_->is_busy.store(false, std::memory_order_relaxed);
@@ -103,14 +107,24 @@ void Callers::Connection::LeaveBusy(Time now) {
 
 // ---- All of them ----
 
-std::shared_ptr<Callers::Connection> Callers::Find(std::string address) {
+std::shared_ptr<Callers::Connection> Callers::Find(const std::string& address) {
   std::weak_ptr<Connection>& known = connections_[address];
   std::shared_ptr<Connection> connection = known.lock();
   if (connection == nullptr) {
-    connection = std::make_shared<Connection>(*this, std::move(address));
+    connection = std::make_shared<Connection>(*this, address);
     known = connection;
   }
   return connection;
+}
+
+bool Callers::IsSaturated(const std::string& address, Time now) {
+  const size_t close_to_share = calls_.LimitOf() / 2;
+  if (calls_.held() < close_to_share) return false;
+  const auto found = clients_.find(ClientOf(address));
+  if (found == clients_.end() || found->second.calls.held < close_to_share) return false;
+  Client& client = found->second;
+  if (client.busy > client.calls.held / 2) client.saturated_until = now + kTimeToTakeResponses;
+  return now < client.saturated_until;
 }
 
 Status Callers::LetIn(Connection& connection, Time now) {

@@ -69,6 +69,8 @@ class Callers {
   struct Client {
     SharedPool::Part calls;  // without those of connections that were cut off
     SharedPool::Part streams;
+    size_t busy = 0;  // calls whose request is being served
+    Time saturated_until = Time::min();
     std::unordered_set<Connection*> connections;
   };
   using Clients = std::map<std::string, Client>;
@@ -166,7 +168,10 @@ class Callers {
         streams_(limits.streams) {}
 
   // The connection from `address`. It is forgotten when nobody holds the pointer any more.
-  std::shared_ptr<Connection> Find(std::string address);
+  std::shared_ptr<Connection> Find(const std::string& address);
+  // Whether the client of this address is close to its share of the calls, and most of them are being served or just
+  // were. A new call had better wait for one of those than be rejected, or have a connection reset.
+  bool IsSaturated(const std::string& address, Time now);
   // Whether the newest call of this connection may be served; the error says why not.
   Status LetIn(Connection& connection, Time now);
 

@@ -1,7 +1,9 @@
 #include "rpc/transport/calls.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "paxos/base/rare_case.h"
 #include "paxos/base/status.h"
 #include "rpc/common/failure.h"
 #include "rpc/common/printable.h"
@@ -9,8 +11,14 @@
 namespace decree::rpc {
 namespace {
 
-// How many calls are awaited at a time, so that a burst need not wait for the loop to ask for each one.
-constexpr int kAwaited = 128;
+// New calls wait while a front thread has this many tasks to run. Calls that are served, but whose responses it has yet
+// to send, would otherwise fill the port's limit on calls.
+constexpr size_t kFrontBacklogMax = 512;
+// No call waits longer, whatever its deadline.
+constexpr Duration kTimeoutMax = Seconds(60);
+// A call that is rejected after a shorter wait is no sign of overload.
+constexpr Duration kLongWait = Milliseconds(50);
+constexpr Duration kOverloadedFor = Seconds(10);
 // The part of an unknown method's path that is quoted.
 constexpr size_t kMethodBytesMax = 128;
 
@@ -35,28 +43,65 @@ class Refusal final : public ServerCall::Handler {
 
 }  // namespace
 
+Calls::Calls(EventLoop& loop, Callers& callers, const CallQueue::Limits& queue, std::string purpose,
+             std::string unavailable)
+    : loop_(loop),
+      callers_(callers),
+      purpose_(std::move(purpose)),
+      unavailable_(std::move(unavailable)),
+      queue_(loop, queue,
+             {.is_congested = [this] { return IsCongested(); },
+              .is_saturated =
+                  [this](const std::string& caller) { return callers_.IsSaturated(caller, loop_.RoughlyNow()); }}) {}
+
+void Calls::AddFront(std::unique_ptr<Front> front) {
+  sources_.push_back(std::make_unique<CallSource>(*front, service_, methods_, receive_));
+  fronts_.push_back(std::move(front));
+}
+
 void Calls::Open() {
-  for (int i = 0; i < kAwaited; ++i) Await();
+  for (const std::unique_ptr<CallSource>& source : sources_) source->Open();
+}
+
+bool Calls::IsCongested() const {
+  return std::ranges::any_of(fronts_, [](const auto& front) { return front->backlog() > kFrontBacklogMax; });
 }
 
 void Calls::OnArrived(std::unique_ptr<ServerCall> call) {
-  Await();
+  const bool may_wait =
+      call->has_method() && call->method().access != Access::kPublic && call->method().access != Access::kPeer;
+  const std::string& caller = call->caller();
+  if (!may_wait || queue_.TryStart(caller)) return Start(std::move(call), kTimeNever);
+  RARE_CASE("a call waits for its turn to start");
+  // The rest of its time is for serving it.
+  const Time due = call->arrived_at() + std::min(call->TimeLeft(), kTimeoutMax) / 5 * 4;
+  queue_.Add(caller, due, [this, call = std::move(call), due]() mutable { Start(std::move(call), due); });
+}
+
+void Calls::Start(std::unique_ptr<ServerCall> call, Time due) {
   call->SetConnection(callers_.Find(call->caller()));
   const Status let_in = callers_.LetIn(*call->connection(), loop_.RoughlyNow());
+  if (call->is_gone()) return;
   if (!let_in.ok()) {
     ++rejected_;
     return Refusal::Tell(std::move(call), AskAnother(std::string(let_in.message())));
   }
-  const Methods::Entry* const entry = methods_.Find(call->path());
-  if (entry == nullptr) {
+  if (!call->has_method()) {
     if (!unavailable_.empty()) return Refusal::Tell(std::move(call), AskAnother(unavailable_));
     const std::string why = StrCat(Printable(call->path(), kMethodBytesMax), " is not known here; ", purpose_);
     return Refusal::Tell(std::move(call), NotExecuted(absl::StatusCode::kUnimplemented, why));
   }
-  call->SetMethod(entry->method);
-  VLOG(2) << "call: method=" << entry->method.label() << " access=" << NameOf(entry->method.access)
+  if (call->is_ending() || loop_.RoughlyNow() >= due) {
+    ++rejected_;
+    if (due != kTimeNever && due - call->arrived_at() >= kLongWait && !call->is_ending())
+      overloaded_until_ = loop_.RoughlyNow() + kOverloadedFor;
+    static const Failure kTooBusy = Overloaded("the node is too busy to start this request before its deadline");
+    return Refusal::Tell(std::move(call), kTooBusy);
+  }
+  const Method& method = call->method();
+  VLOG(2) << "call: method=" << method.label() << " access=" << NameOf(method.access)
           << " from=" << call->connection()->address() << " user=" << Printable(call->Identity().user, kNameBytesMax);
-  entry->receive(std::move(call));
+  method.receive(std::move(call));
 }
 
 }  // namespace decree::rpc

@@ -224,7 +224,7 @@ bool Listener::HandOver() {
   std::unique_lock lock(mutex_);
   if (callers_.empty() && trouble_.empty() && too_often_.empty() && !is_closing_) return true;
   bell_ = Bell::kRung;
-  alarm_.Set(loop_.queue(), gpr_inf_past(GPR_CLOCK_MONOTONIC), loop_.ExpectedTag(*this));
+  alarm_.Set(loop_.alarm_queue(), gpr_inf_past(GPR_CLOCK_MONOTONIC), loop_.ExpectedTag(*this));
   // When closing, the loop does not take connections before this thread has ended.
   taken_.wait(lock, [this] { return bell_ != Bell::kRung || is_closing_; });
   // Not a timed wait: a libstdc++ that was built for an old glibc measures those by the wall clock.

@@ -2,6 +2,8 @@
 // The properties of one RPC method, as its port's method table holds them.
 
 #include <cstddef>
+#include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,6 +16,7 @@
 namespace decree::rpc {
 
 class MethodMetrics;
+class ServerCall;
 struct Failure;
 
 // The highest right that a call of the method can need. While authentication is on, kAdmin needs the role root, and
@@ -47,6 +50,8 @@ struct Method {
   // A stream that is quiet for most of its life. After its first request it counts toward --streams-max instead of the
   // limit on calls, and is not reset for being idle.
   bool is_long_lived = false;
+  // The method parses its messages by itself, so a front thread leaves them as bytes.
+  bool takes_bytes = false;
   // Converts each error to the method's protocol; null for Decree's own.
   Failure (*translate)(const Failure&) = nullptr;
   // Where the JSON gateway serves the method.
@@ -55,6 +60,8 @@ struct Method {
   const google::protobuf::Descriptor* request_type = nullptr;
   const google::protobuf::Descriptor* response_type = nullptr;
   MethodMetrics* metrics = nullptr;
+  const google::protobuf::Message* request_prototype = nullptr;
+  std::function<void(std::unique_ptr<ServerCall>)> receive = nullptr;
 
   // "decree.v1.KV"
   std::string_view service() const { return label().substr(0, label().find('/')); }

@@ -60,7 +60,7 @@ Port::Port(EventLoop& loop, Budget& answers, Options options)
            .on_flood = [this](const std::string& client) { rates_.Charge(client, kFloodCost, loop_.RoughlyNow()); },
            .drop_unread = [this] { connections_.Reset(Connections::Which::kUnread, loop_.RoughlyNow()); },
            .note = [this](const std::string& problem) { Note(StrCat(options_.address, ": ", problem)); }}),
-      calls_(loop, callers_, options_.purpose, options_.unavailable) {}
+      calls_(loop, callers_, options_.queue, options_.purpose, options_.unavailable) {}
 
 Port::~Port() {
   if (own_queue_ == nullptr) return;
@@ -104,9 +104,17 @@ Status Port::Serve() {
   if (options_.tls != nullptr)
     tls_acceptor_ = builder.experimental().AddExternalConnectionAcceptor(kFromFd, options_.tls);
   builder.RegisterAsyncGenericService(&calls_.service());
-  // gRPC insists on a queue of the server's own, which receives no events.
-  own_queue_ = builder.AddCompletionQueue();
-  server_ = BuildOn(loop_, builder);
+  if (options_.front_threads == 0) {
+    calls_.AddFront(std::make_unique<Front>(loop_));
+    // gRPC insists on a queue of the server's own, which receives no events.
+    own_queue_ = builder.AddCompletionQueue();
+    server_ = BuildOn(loop_, builder);
+  } else {
+    for (size_t i = 1; i <= options_.front_threads; ++i) {
+      calls_.AddFront(std::make_unique<Front>(loop_, builder.AddCompletionQueue(), StrCat("front-", i)));
+    }
+    server_ = builder.BuildAndStart();
+  }
   if (server_ == nullptr) return absl::UnavailableError(StrCat("gRPC cannot serve at ", options_.address));
   return OkStatus();
 }
@@ -195,7 +203,8 @@ Port::Usage Port::CountUsage() {
           .calls = callers_.calls(),
           .calls_max = callers_.calls_max(),
           .streams = callers_.streams(),
-          .streams_max = options_.calls.streams};
+          .streams_max = options_.calls.streams,
+          .calls_waiting = calls_.waiting()};
 }
 
 void Port::Note(const std::string& problem) { LOG_IF(WARNING, problems_.Note(problem, loop_.Now())) << problem; }

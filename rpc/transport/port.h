@@ -46,6 +46,9 @@ class Port {
     bool accepts_clear_text = true;
     // If set, calls of unknown methods fail with this text, and are sent to another node.
     std::string unavailable = {};
+    CallQueue::Limits queue = {};
+    // With 0 the loop does gRPC's work itself.
+    size_t front_threads = 0;
   };
 
   // `answers` provides room for the answers to unary calls. It must outlive all calls, and so must this object.
@@ -92,10 +95,12 @@ class Port {
     size_t calls_max = 0;
     size_t streams = 0;
     size_t streams_max = 0;
+    size_t calls_waiting = 0;  // not among `calls`
   };
   // The numbers of connections and calls, and their limits.
   Usage CountUsage();
   uint64_t rejected_calls() const { return calls_.rejected(); }
+  bool IsOverloaded() const { return calls_.IsOverloaded(); }
   // The port's current problems, for the operator.
   std::vector<std::string> Problems() const { return problems_.Recent(loop_.Now()); }
 

@@ -18,42 +18,21 @@ using google::protobuf::Message;
 
 // Shorter messages are parsed without counting, because their fields cannot take too much memory.
 constexpr size_t kManyBytes = 256 << 10;
-constexpr int64_t kYearInSeconds = 365 * 24 * 3600;
-
-grpc::ByteBuffer BytesOf(const Message& message) {
-  grpc::ByteBuffer bytes;
-  bool is_own = false;
-  CHECK(grpc::SerializationTraits<Message>::Serialize(message, &bytes, &is_own).ok());
-  return bytes;
-}
 
 }  // namespace
 
 // ---- Its life ----
 
-ServerCall::ServerCall(EventLoop& loop, const Receive& receive) : loop_(loop), receive_(receive), wire_(&context_) {}
+ServerCall::ServerCall(Front& front, std::unique_ptr<GrpcCall> wire, const Method* method, bool is_read_early)
+    : front_(front), loop_(front.loop()), wire_(std::move(wire)), method_(method), is_receiving_(is_read_early) {
+  wire_->Bind(*this, method);
+}
 
 ServerCall::~ServerCall() {
-  CHECK_EQ(under_way_, 0) << "a call is destroyed before it is gone";
-  if (connection_ == nullptr) return;
-  connection_->OnCallGone(state_, loop_.RoughlyNow());
-}
-
-void ServerCall::Await(EventLoop& loop, grpc::AsyncGenericService& service, const Receive& receive) {
-  std::unique_ptr<ServerCall> call(new ServerCall(loop, receive));
-  ServerCall& awaited = *call;
-  awaited.self_ = std::move(call);
-  // Expect this event only once the call has arrived: for a call that never does, gRPC sends no "done".
-  awaited.context_.AsyncNotifyWhenDone(loop.ExpectedTag(awaited.done_));
-  service.RequestCall(&awaited.context_, &awaited.wire_, loop.queue(), loop.queue(), awaited.Tag(awaited.arrived_));
-}
-
-void ServerCall::OnArrived(bool ok) {
-  --under_way_;
-  std::unique_ptr<ServerCall> self = std::move(self_);
-  if (!ok) return;  // The server is shutting down.
-  static_cast<void>(Tag(done_));
-  receive_(std::move(self));
+  CHECK(is_gone_) << "a call is destroyed before it is gone";
+  CHECK(!is_delivery_deferred_);
+  if (connection_ != nullptr) connection_->OnCallGone(state_, loop_.RoughlyNow());
+  front_.Run([wire = std::move(wire_)] {});  // Releasing gRPC's call is expensive.
 }
 
 void ServerCall::SetConnection(std::shared_ptr<Callers::Connection> connection) {
@@ -65,36 +44,16 @@ void ServerCall::SetBusy(bool is_busy) {
   is_busy ? connection_->OnBusy(state_) : connection_->OnIdle(state_, loop_.RoughlyNow());
 }
 
-std::string ServerCall::AuthProperty(const char* name) const {
-  const std::shared_ptr<const grpc::AuthContext> auth = context_.auth_context();
-  if (auth == nullptr) return "";
-  const std::vector<grpc::string_ref> found = auth->FindPropertyValues(name);
-  return found.empty() ? "" : std::string(found.front().data(), found.front().size());
-}
-
-std::string ServerCall::CallerCertificate() const { return AuthProperty(GRPC_X509_PEM_CERT_PROPERTY_NAME); }
-
-std::string ServerCall::Metadata(const char* key) const {
-  const auto& all = context_.client_metadata();
-  const auto found = all.find(key);
-  return found == all.end() ? std::string() : std::string(found->second.data(), found->second.size());
-}
-
-std::string ServerCall::caller() const {
-  std::string peer = context_.peer();
-  if (peer.starts_with("ipv")) return peer;
-  const std::string named = Metadata(kGatewayCallerKey);
-  return named.empty() ? peer : named;
-}
+std::string ServerCall::CallerCertificate() const { return wire_->AuthProperty(GRPC_X509_PEM_CERT_PROPERTY_NAME); }
 
 const CallerIdentity& ServerCall::Identity() const {
   if (identity_.has_value()) return *identity_;
-  const bool is_gateway = !Metadata(kGatewayCallerKey).empty() && !context_.peer().starts_with("ipv");
-  return identity_.emplace(
-      CallerIdentity{.user = is_gateway ? Metadata(kGatewayUserKey) : AuthProperty(GRPC_X509_CN_PROPERTY_NAME),
-                     .token = Metadata(is_gateway ? kGatewayTokenKey : "token"),
-                     .requires_leader = Metadata("hasleader") == "true",
-                     .presented_at = std::chrono::system_clock::now()});
+  const bool is_gateway = wire_->is_from_gateway();
+  return identity_.emplace(CallerIdentity{
+      .user = is_gateway ? wire_->Metadata(kGatewayUserKey) : wire_->AuthProperty(GRPC_X509_CN_PROPERTY_NAME),
+      .token = wire_->Metadata(is_gateway ? kGatewayTokenKey : "token"),
+      .requires_leader = wire_->Metadata("hasleader") == "true",
+      .presented_at = std::chrono::system_clock::now()});
 }
 
 void ServerCall::SetToken(const std::string& token) {
@@ -104,66 +63,52 @@ void ServerCall::SetToken(const std::string& token) {
   identity_ = std::move(identity);
 }
 
-Duration ServerCall::TimeLeftOr(Duration fallback) const {
-  const gpr_timespec deadline = gpr_convert_clock_type(context_.raw_deadline(), GPR_CLOCK_MONOTONIC);
-  if (gpr_time_cmp(deadline, gpr_inf_future(GPR_CLOCK_MONOTONIC)) == 0) return fallback;
-  const gpr_timespec left = gpr_time_sub(deadline, gpr_now(GPR_CLOCK_MONOTONIC));
-  // A caller may name ten thousand years, which a Duration does not hold.
-  if (left.tv_sec > kYearInSeconds) return fallback;
-  return std::chrono::seconds(left.tv_sec) + std::chrono::nanoseconds(left.tv_nsec);
+void ServerCall::Cancel() {
+  front_.Run([wire = wire_.get()] { wire->Cancel(); });
 }
 
-Time ServerCall::Deadline() const {
-  const Duration left = TimeLeftOr(Duration::max());
-  return left == Duration::max() ? kTimeNever : loop_.Now() + left;
-}
-
-// The caller has gone, or has received everything.
-void ServerCall::OnDone(bool) {
-  --under_way_;
+void ServerCall::OnGone() {
   is_ending_ = true;
-  GoIfDone();
+  is_gone_ = true;
+  if (!is_delivery_deferred_) Release();
 }
 
-void ServerCall::OnFinished(bool) {
-  --under_way_;
-  GoIfDone();
-}
-
-void ServerCall::GoIfDone() {
-  if (under_way_ > 0) return;
-  const std::shared_ptr<Handler> handler = std::move(handler_);
-  handler->OnGone();
-}
-
-void* ServerCall::Tag(Event& event) {
-  ++under_way_;
-  return loop_.Tag(event);
+void ServerCall::Release() {
+  read_ahead_.clear();
+  loop_.EndExpected();
+  if (const std::shared_ptr<Handler> handler = std::move(handler_)) handler->OnGone();
 }
 
 // ---- Messages ----
 
 void ServerCall::Read() {
   CHECK(!is_ending_);
-  wire_.Read(&received_, Tag(read_));
-}
-
-void ServerCall::OnRead(bool ok) {
-  --under_way_;
-  if (is_ending_) return GoIfDone();
-  ok ? handler_->OnMessage() : handler_->OnHalfClosed();
-}
-
-std::string ServerCall::TakeBytes() {
-  std::string bytes;
-  bytes.reserve(received_.Length());
-  {
-    grpc::ProtoBufferReader pieces(&received_);
-    const void* piece = nullptr;
-    for (int size = 0; pieces.Next(&piece, &size);) bytes.append(static_cast<const char*>(piece), size);
+  if (!read_ahead_.empty()) {
+    is_delivery_deferred_ = true;
+    return loop_.Defer(*this);
   }
-  received_.Clear();
-  return bytes;
+  awaits_message_ = true;
+  if (!std::exchange(is_receiving_, true)) front_.Run([wire = wire_.get()] { wire->Read(); });
+}
+
+void ServerCall::OnReceived(GrpcCall::Received received) {
+  is_receiving_ = received.has_more;
+  if (is_ending_) return;
+  std::exchange(awaits_message_, false) ? Deliver(std::move(received)) : read_ahead_.push_back(std::move(received));
+}
+
+void ServerCall::OnEvent(bool /*ok*/) {
+  is_delivery_deferred_ = false;
+  if (is_gone_) return Release();
+  if (is_ending_) return;
+  GrpcCall::Received received = std::move(read_ahead_.front());
+  read_ahead_.pop_front();
+  Deliver(std::move(received));
+}
+
+void ServerCall::Deliver(GrpcCall::Received received) {
+  received_ = std::move(received);
+  received_.is_end ? handler_->OnHalfClosed() : handler_->OnMessage();
 }
 
 std::shared_ptr<google::protobuf::io::ZeroCopyInputStream> ServerCall::TakeStream() {
@@ -175,23 +120,33 @@ std::shared_ptr<google::protobuf::io::ZeroCopyInputStream> ServerCall::TakeStrea
     grpc::ByteBuffer bytes;
     std::optional<grpc::ProtoBufferReader> reader;
   };
-  const auto received = std::make_shared<Received>(received_);
+  const auto received = std::make_shared<Received>(received_.payload.bytes);
   return {received, &*received->reader};
 }
 
+bool ServerCall::SwapWithParsed(Message& message) {
+  const std::unique_ptr<Message> parsed = TakeParsed();
+  if (parsed != nullptr) message.GetReflection()->Swap(&message, parsed.get());
+  return parsed != nullptr;
+}
+
 bool ServerCall::TakeMessage(Message& message) {
-  if (received_.Length() > kManyBytes) {
-    grpc::ProtoBufferReader reader(&received_);
+  if (SwapWithParsed(message)) return true;
+  grpc::ByteBuffer& bytes = received_.payload.bytes;
+  if (received_.bytes > kManyBytes) {
+    grpc::ProtoBufferReader reader(&bytes);
     if (!HasFieldsWithin(method_->request_fields_max, *message.GetDescriptor(), reader)) return false;
   }
-  return grpc::SerializationTraits<Message>::Deserialize(&received_, &message).ok();
+  return grpc::SerializationTraits<Message>::Deserialize(&bytes, &message).ok();
 }
 
 bool ServerCall::TakeRequest(Message& request) {
-  if (received_.Length() <= method_->request_bytes_max)
-    return ParseRequest(TakeBytes(), request, method_->request_fields_max);
-  received_.Clear();
-  return false;
+  if (SwapWithParsed(request)) return true;
+  grpc::ByteBuffer& bytes = received_.payload.bytes;
+  const bool is_valid =
+      received_.bytes <= method_->request_bytes_max && ParseRequest(bytes, request, method_->request_fields_max);
+  bytes.Clear();
+  return is_valid;
 }
 
 Failure ServerCall::Unreadable() const {
@@ -201,44 +156,49 @@ Failure ServerCall::Unreadable() const {
                             method_->request_fields_max > kRequestFieldsMax ? ", or it is nested far too deeply" : ""));
 }
 
-void ServerCall::Write(const Message& message) { Write(BytesOf(message)); }
+void ServerCall::Write(Payload message) {
+  std::vector<Payload> messages;
+  messages.push_back(std::move(message));
+  Write(std::move(messages));
+}
 
-void ServerCall::Write(const grpc::ByteBuffer& encoded) {
+void ServerCall::Write(std::vector<Payload> messages) {
   CHECK(!is_ending_ && !is_writing_);
+  CHECK(!messages.empty());
   is_writing_ = true;
-  wire_.Write(encoded, Tag(written_));
+  front_.Run([wire = wire_.get(), messages = std::move(messages)]() mutable { wire->Write(std::move(messages)); });
 }
 
 void ServerCall::OnWritten(bool ok) {
-  --under_way_;
   is_writing_ = false;
-  if (is_ending_) return GoIfDone();
+  if (is_ending_) return;
   if (ok) return handler_->OnWritten();
   // The caller has gone. "Done" will say so too, but perhaps in a later turn.
   is_ending_ = true;
 }
 
-void ServerCall::End(const grpc::Status& status) {
-  if (std::exchange(is_ending_, true)) return;
-  SetBusy(false);
-  wire_.Finish(status, Tag(finished_));
-}
+void ServerCall::End(const grpc::Status& status) { Finish(status, std::nullopt); }
 
 void ServerCall::Fail(const Failure& failure) {
-  if (method_ != nullptr && method_->translate != nullptr) return End(ToGrpc(method_->translate(failure)));
-  context_.AddTrailingMetadata(kErrorDetailKey, failure.ToDetail().SerializeAsString());
-  End(ToGrpc(failure));
+  if (is_ending_) return;
+  if (method_ != nullptr && method_->translate != nullptr)
+    return Finish(ToGrpc(method_->translate(failure)), std::nullopt);
+  Finish(ToGrpc(failure), failure.ToDetail().SerializeAsString());
 }
 
-void ServerCall::WriteAndEnd(const Message& message) {
-  if (!is_ending_) WriteAndEnd(BytesOf(message));
+void ServerCall::Finish(grpc::Status status, std::optional<std::string> detail) {
+  if (std::exchange(is_ending_, true)) return;
+  SetBusy(false);
+  front_.Run(
+      [wire = wire_.get(), status = std::move(status), detail = std::move(detail)] { wire->Finish(status, detail); });
 }
 
-void ServerCall::WriteAndEnd(const grpc::ByteBuffer& encoded) {
+void ServerCall::WriteAndEnd(Payload message) {
   if (std::exchange(is_ending_, true)) return;
   CHECK(!is_writing_);
   SetBusy(false);
-  wire_.WriteAndFinish(encoded, grpc::WriteOptions(), grpc::Status::OK, Tag(finished_));
+  front_.Run(
+      [wire = wire_.get(), message = std::move(message)]() mutable { wire->WriteAndFinish(std::move(message)); });
 }
 
 }  // namespace decree::rpc

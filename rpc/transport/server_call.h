@@ -1,7 +1,6 @@
 #pragma once
-// A call to a port, for any method, from its beginning to its end. Messages are bytes here. gRPC allows one read and
-// one write at a time, and after the end of a call only waiting for the operations that were begun. This class takes
-// care of that; the handler decides what to read and write.
+// A call to a port, for any method, from its beginning to its end. It has one read and one write in progress at most;
+// the handler decides what to read and write. This is the event loop's half of the call, and `GrpcCall` is the other.
 //
 // A call exists before its first message has come, so that calls that never send anything are counted and limited too.
 //
@@ -9,14 +8,14 @@
 
 #include <cstddef>
 #include <functional>
+#include <list>
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include <google/protobuf/io/zero_copy_stream.h>
 #include <google/protobuf/message.h>
-#include <grpcpp/generic/async_generic_service.h>
-#include <grpcpp/support/byte_buffer.h>
 #include <grpcpp/support/status.h>
 
 #include "paxos/base/time.h"
@@ -24,17 +23,12 @@
 #include "rpc/loop/event_loop.h"
 #include "rpc/service/call.h"
 #include "rpc/transport/callers.h"
+#include "rpc/transport/grpc_call.h"
 #include "rpc/transport/method.h"
 
 namespace decree::rpc {
 
-// The metadata in which the JSON gateway passes on its client's address, certificate name and token. Only calls from
-// within the process may set it.
-inline constexpr char kGatewayCallerKey[] = "decree-gateway-caller";
-inline constexpr char kGatewayUserKey[] = "decree-gateway-user-bin";
-inline constexpr char kGatewayTokenKey[] = "decree-gateway-token-bin";
-
-class ServerCall {
+class ServerCall final : private GrpcCall::Owner, private Event {
  public:
   // Serves a call. Once the call has ended, by whatever side, only `OnGone` is called.
   class Handler {
@@ -51,27 +45,28 @@ class ServerCall {
   };
   using Receive = std::function<void(std::unique_ptr<ServerCall>)>;
 
-  // Waits for the next call, and hands it to `receive`, which begins it. `service` and `receive` must outlive the wait.
-  static void Await(EventLoop& loop, grpc::AsyncGenericService& service, const Receive& receive);
+  // Runs on the front. `method` is null if it is unknown, and must outlive the call. `is_read_early`: the first message
+  // comes without a `Read`.
+  ServerCall(Front& front, std::unique_ptr<GrpcCall> wire, const Method* method, bool is_read_early);
   ~ServerCall();
   ServerCall(const ServerCall&) = delete;
   ServerCall& operator=(const ServerCall&) = delete;
 
   // The method's path, such as /decree.v1.KV/Put.
-  const std::string& path() const { return context_.method(); }
-  // The entry for that path, once it was set. It must outlive the call.
-  void SetMethod(const Method& method) { method_ = &method; }
+  const std::string& path() const { return wire_->path(); }
+  bool has_method() const { return method_ != nullptr; }
   const Method& method() const { return *method_; }
   // How long the caller will wait for the answer; the method's default if it did not say.
-  Duration TimeLeft() const { return TimeLeftOr(method_->default_timeout); }
+  Duration TimeLeft() const { return Deadline() == kTimeNever ? method_->default_timeout : Deadline() - Now(); }
   Time Now() const { return loop_.Now(); }
+  Time arrived_at() const { return wire_->arrived_at(); }
   // The caller's deadline; kTimeNever if it has none.
-  Time Deadline() const;
+  Time Deadline() const { return wire_->deadline(); }
   // The connection by which the call has come, once it was set.
   void SetConnection(std::shared_ptr<Callers::Connection> connection);
   const std::shared_ptr<Callers::Connection>& connection() const { return connection_; }
   // The caller's address and port, as gRPC names them.
-  std::string caller() const;
+  const std::string& caller() const { return wire_->caller(); }
   // The caller's verified certificate as PEM; empty if it has none.
   std::string CallerCertificate() const;
   const CallerIdentity& Identity() const;
@@ -82,29 +77,29 @@ class ServerCall {
   // following.
   void Begin(std::shared_ptr<Handler> handler) { handler_ = std::move(handler); }
   void Read();
-  // The message that was read, as a copy: gRPC 1.51 crashes if anybody but gRPC itself releases a piece of its memory
-  // while others wait for memory of the same quota.
-  std::string TakeBytes();
-  // The same, parsed. False if the message is malformed, or exceeds the method's limits. The first is for
-  // other nodes' messages, the other for clients'.
+  // The message that was read, if a front thread has parsed it as the method's request type; otherwise null.
+  std::unique_ptr<google::protobuf::Message> TakeParsed() { return std::move(received_.payload.message); }
+  // The message in either case. False if it is malformed, or exceeds the method's limits. The first is for other nodes'
+  // messages, the other for clients'.
   bool TakeMessage(google::protobuf::Message& message);
   bool TakeRequest(google::protobuf::Message& request);
   // The error for a message that these reject.
   Failure Unreadable() const;
-  // The same as a stream over the message's own memory, which belongs to gRPC and counts towards its quota. It is
-  // released with the stream.
+  // For a method that `takes_bytes`: a stream over the message's own memory, which belongs to gRPC and counts towards
+  // its quota. It is released with the stream.
   std::shared_ptr<google::protobuf::io::ZeroCopyInputStream> TakeStream();
-  size_t received_bytes() const { return received_.Length(); }
-  void DropMessage() { received_.Clear(); }
-  void Write(const google::protobuf::Message& message);
-  void Write(const grpc::ByteBuffer& encoded);
+  size_t received_bytes() const { return received_.bytes; }
+  void DropMessage() { received_ = {}; }
+  // `OnWritten` follows once all of the messages are written.
+  void Write(std::vector<Payload> messages);
+  void Write(Payload message);
   // These end the call. They do nothing if it has ended already.
   void End(const grpc::Status& status);
   void Fail(const Failure& failure);
-  void WriteAndEnd(const google::protobuf::Message& message);
-  void WriteAndEnd(const grpc::ByteBuffer& encoded);
+  void WriteAndEnd(Payload message);
+  void WriteAndEnd(const google::protobuf::Message& message) { WriteAndEnd(Payload::Encode(message)); }
   // Makes all pending operations fail; `OnGone` follows.
-  void Cancel() { context_.TryCancel(); }
+  void Cancel();
   // Tells whether a request of this call is being served; ending the call implies that none is. A connection without
   // such a request may have to make room for others, even while an answer waits to be taken.
   void SetBusy(bool is_busy);
@@ -114,42 +109,38 @@ class ServerCall {
   bool is_writing() const { return is_writing_; }
   // Whether the call has ended: nothing more can be read or written.
   bool is_ending() const { return is_ending_; }
+  // Whether gRPC has finished with the call, so that it needs no handler and may be destroyed.
+  bool is_gone() const { return is_gone_; }
 
  private:
-  ServerCall(EventLoop& loop, const Receive& receive);
+  void OnReceived(GrpcCall::Received received) override;
+  void OnWritten(bool ok) override;
+  void OnEnded() override { is_ending_ = true; }
+  void OnGone() override;
+  // Delivers the oldest message that was read ahead.
+  void OnEvent(bool ok) override;
+  void Deliver(GrpcCall::Received received);
+  void Finish(grpc::Status status, std::optional<std::string> detail);
+  bool SwapWithParsed(google::protobuf::Message& message);
+  void Release();
 
-  Duration TimeLeftOr(Duration fallback) const;
-  std::string AuthProperty(const char* name) const;
-  std::string Metadata(const char* key) const;
-  void OnArrived(bool ok);
-  void OnRead(bool ok);
-  void OnWritten(bool ok);
-  void OnDone(bool ok);
-  void OnFinished(bool ok);
-  void GoIfDone();
-  void* Tag(Event& event);
-
+  Front& front_;
   EventLoop& loop_;
-  const Receive& receive_;
-  std::unique_ptr<ServerCall> self_;  // until the call has arrived
-  grpc::GenericServerContext context_;
-  grpc::GenericServerAsyncReaderWriter wire_;
-  const Method* method_ = nullptr;
+  std::unique_ptr<GrpcCall> wire_;
+  const Method* const method_;
   std::shared_ptr<Callers::Connection> connection_;
   std::shared_ptr<Handler> handler_;  // until the call is gone
-  grpc::ByteBuffer received_;
+  GrpcCall::Received received_;
+  std::list<GrpcCall::Received> read_ahead_;
   mutable std::optional<CallerIdentity> identity_;  // read when it is first needed
 
   Callers::CallState state_;
+  bool is_receiving_;            // The front will report a message without being asked.
+  bool awaits_message_ = false;  // The handler has asked for one that the front has yet to report.
+  bool is_delivery_deferred_ = false;
   bool is_writing_ = false;
   bool is_ending_ = false;
-  int under_way_ = 0;
-
-  MemberEvent<ServerCall, &ServerCall::OnArrived> arrived_{this};
-  MemberEvent<ServerCall, &ServerCall::OnRead> read_{this};
-  MemberEvent<ServerCall, &ServerCall::OnWritten> written_{this};
-  MemberEvent<ServerCall, &ServerCall::OnDone> done_{this};
-  MemberEvent<ServerCall, &ServerCall::OnFinished> finished_{this};
+  bool is_gone_ = false;
 };
 
 }  // namespace decree::rpc

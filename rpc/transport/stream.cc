@@ -58,16 +58,24 @@ void StreamBase::SendEncoded(const grpc::Slice& response) {
 
 void StreamBase::SendEncoded(const grpc::ByteBuffer& response, Budget::Piece memory) {
   if (has_ended()) return;
-  unsent_.AddSealed({.batch = nullptr, .encoded = response}, std::move(memory));
+  unsent_.AddSealed(Payload(response), std::move(memory));
   Flush();
+}
+
+void StreamBase::QueueUntilFlush(Payload response, size_t bytes) {
+  if (has_ended()) return;
+  // It may wait for long, and only its size on the wire is counted.
+  if (wire_->is_writing()) response.Encoded();
+  unsent_.AddSealed(std::move(response), taker_.Charge(bytes));
+  FlushSoon();
 }
 
 google::protobuf::Message& StreamBase::AppendTo(const google::protobuf::Message& prototype, Budget::Piece memory) {
   is_batching_ = true;
   FlushSoon();
-  Outgoing& response = unsent_.ForNext(std::move(memory));
-  if (response.batch == nullptr) response.batch.reset(prototype.New());
-  return *response.batch;
+  Payload& response = unsent_.ForNext(std::move(memory));
+  if (response.message == nullptr) response.message.reset(prototype.New());
+  return *response.message;
 }
 
 void StreamBase::FlushSoon() {
@@ -77,13 +85,14 @@ void StreamBase::FlushSoon() {
 void StreamBase::Flush() {
   is_flush_scheduled_ = false;
   if (has_ended() || wire_->is_writing()) return;
+  if (unsent_.empty()) OnDrained();
+  if (has_ended() || wire_->is_writing()) return;
   if (!unsent_.empty()) {
-    const Outgoing& next = unsent_.front();
-    next.batch != nullptr ? wire_->Write(*next.batch) : wire_->Write(next.encoded);
-    return unsent_.PopFront();
+    std::vector<Payload> messages;
+    for (; unsent_.MayPop(); unsent_.PopFront()) messages.push_back(std::move(unsent_.front()));
+    return wire_->Write(std::move(messages));
   }
-  OnDrained();
-  if (has_ended() || wire_->is_writing() || !unsent_.empty() || OwesResponses()) return;
+  if (OwesResponses()) return;
   if (is_half_closed_) return End(grpc::Status::OK);
   if (group_.is_shutting_down()) Fail(group_.shutdown_error_());
 }

@@ -31,7 +31,8 @@ class StreamGroup {
   // `responses` and the group must outlive the streams.
   explicit StreamGroup(Budget& responses) : responses_(responses) {}
 
-  // Writes the batches that have accumulated. If the streams use `Append`, call it in each event loop iteration.
+  // Writes the batches that have accumulated. If the streams use `Append` or `SendSoon`, call it in each event loop
+  // iteration.
   void FlushBatches();
   // Flushes every stream, so that each one with nothing to send gets `OnDrained`.
   void FlushAll();
@@ -78,12 +79,15 @@ class StreamBase : public ServerCall::Handler, public std::enable_shared_from_th
   // Asks for the next message, which arrives in `OnMessage`. Does nothing if the stream has ended.
   void Read();
   bool HasCapacity() const { return taker_.HasRoom(Budget::Size::kSmall); }
+  bool has_unsent() const { return !unsent_.empty(); }
   // Calls `then` once small responses fit again, unless the stream ends first.
   void AwaitCapacity(std::function<void()> then);
   // Queues a serialized response and flushes. Streams may share the slice.
   void SendEncoded(const grpc::Slice& response);
   // The same with memory that the caller has taken, possibly from another budget.
   void SendEncoded(const grpc::ByteBuffer& response, Budget::Piece memory);
+  // Queues a response for the group's next `FlushBatches`, so that it shares a write with others.
+  void QueueUntilFlush(Payload response, size_t bytes);
   // Has the group flush this stream in `FlushBatches`.
   void FlushSoon();
   // These end the stream immediately and discard the queued responses.
@@ -94,11 +98,6 @@ class StreamBase : public ServerCall::Handler, public std::enable_shared_from_th
   google::protobuf::Message& AppendTo(const google::protobuf::Message& prototype, Budget::Piece memory);
 
  private:
-  struct Outgoing {
-    std::unique_ptr<google::protobuf::Message> batch;  // null if it is encoded
-    grpc::ByteBuffer encoded;
-  };
-
   void OnWritten() final;
   void OnGone() final;
   void Discard();
@@ -106,7 +105,7 @@ class StreamBase : public ServerCall::Handler, public std::enable_shared_from_th
   StreamGroup& group_;
   const std::unique_ptr<ServerCall> wire_;
   Budget::Holder taker_;
-  AnswerBatches<Outgoing> unsent_;
+  AnswerBatches<Payload> unsent_;
   bool is_batching_ = false;
   bool is_flush_scheduled_ = false;
   bool is_half_closed_ = false;
@@ -121,6 +120,11 @@ class Stream : public StreamBase {
   // the method's limits, or if a long-lived stream finds no capacity.
   bool Take(In& request) { return TakeMessage(request); }
   void Send(const Out& response) { SendEncoded(grpc::Slice(response.SerializeAsString())); }
+  // Like `QueueUntilFlush`, and takes the contents of `response`.
+  void SendSoon(Out& response) {
+    const size_t bytes = response.ByteSizeLong();
+    QueueUntilFlush(Payload::Take(response), bytes);
+  }
   // The batch to which the caller adds one response; `memory` covers that response. The batch is written in the group's
   // next `FlushBatches`, or the first one after the write in progress.
   Out& Append(Budget::Piece memory) { return static_cast<Out&>(AppendTo(Out::default_instance(), std::move(memory))); }

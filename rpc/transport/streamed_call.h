@@ -30,8 +30,7 @@ class StreamedCall final : public UnaryCall<Request, Response> {
     part_ = this->TakeRoom(this->response_.ByteSizeLong());
     then_ = std::move(then);
     this->wire().SetBusy(false);
-    this->wire().Write(this->response_);
-    Response().Swap(&this->response_);
+    this->wire().Write(Payload::Take(this->response_));
   }
 
  private:

@@ -22,7 +22,7 @@ class UnaryCall : public Call<Request, Response>, public UnaryReading {
       : UnaryReading(std::move(wire), admission), serve_(serve) {
     const std::shared_ptr<Callers::Connection>& connection = this->wire().connection();
     this->taker_ = {connection, &connection->answers()};
-    this->trace_.arrived = this->wire().Now();
+    this->trace_.arrived = this->wire().arrived_at();
   }
 
   bool IsGone() const override { return wire().is_ending(); }
@@ -32,8 +32,7 @@ class UnaryCall : public Call<Request, Response>, public UnaryReading {
   Duration TimeLeft() const override { return wire().TimeLeft(); }
   void Finish() override {
     Leave(this->response_.ByteSizeLong(), nullptr);
-    wire().WriteAndEnd(this->response_);
-    Response().Swap(&this->response_);  // Its contents were copied out.
+    wire().WriteAndEnd(Payload::Take(this->response_));
   }
   void Fail(const Failure& failure) override {
     Leave(failure.text.size(), &failure);
@@ -44,7 +43,7 @@ class UnaryCall : public Call<Request, Response>, public UnaryReading {
   // Ends the call with a serialized response, of which `bytes` count toward the connection's budget.
   void FinishEncoded(const grpc::ByteBuffer& response, size_t bytes) {
     Leave(bytes, nullptr);
-    wire().WriteAndEnd(response);
+    wire().WriteAndEnd(Payload(response));
   }
 
  private:
@@ -54,7 +53,11 @@ class UnaryCall : public Call<Request, Response>, public UnaryReading {
   void OnRequest(Admission::Place place) override {
     this->Enter(std::move(place));
     this->trace_.admitted = wire().Now();
-    if (!wire().TakeRequest(this->request_)) return Fail(wire().Unreadable());
+    if (const auto parsed = wire().TakeParsed()) {
+      this->request_.Swap(static_cast<Request*>(parsed.get()));
+    } else if (!wire().TakeRequest(this->request_)) {
+      return Fail(wire().Unreadable());
+    }
     serve_(std::static_pointer_cast<UnaryCall>(this->shared_from_this()));
   }
   void Refuse(const Failure& failure) override { Fail(failure); }

@@ -72,6 +72,11 @@ add_cluster_tests(cluster -${hostile_filter}:${long_filter}:${saturating_filter}
 add_cluster_tests(long-cluster ${long_filter})
 add_cluster_tests(long-cluster ${saturating_filter} RUN_SERIAL TRUE)
 add_cluster_tests(hostile ${hostile_filter} RUN_SERIAL TRUE)
+# A sample of `run.sh --part front-threads`.
+add_test(NAME cluster/front_threads
+  COMMAND cluster_test --gtest_filter=ClusterTest.Sigterm*:StandardServicesTest.*:RangeTest.Pages*:PipelineTest.*)
+set_tests_properties(cluster/front_threads PROPERTIES LABELS cluster TIMEOUT 300 COST 50
+                                           ENVIRONMENT "DECREED=$<TARGET_FILE:decreed>;DECREED_FRONT_THREADS=4")
 
 # The same for as long as one likes; see soak.sh.
 add_executable(decree-soak

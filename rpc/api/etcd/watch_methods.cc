@@ -130,7 +130,7 @@ class EtcdWatchStream final : public WatchStream<pb::WatchRequest, pb::WatchResp
     if (IsJoining() || (update.is_fragment && !accept_fragments_.contains(update.id)))
       return Join(response, !update.is_fragment);
     response.set_fragment(update.is_fragment);
-    Send(response);
+    SendSoon(response);
     return true;
   }
 

@@ -140,8 +140,7 @@ class JsonGateway::Exchange final : public HttpExchange, public std::enable_shar
 
 JsonGateway::JsonGateway(EventLoop& loop, const Methods& methods, std::shared_ptr<grpc::Channel> channel)
     : loop_(loop), stub_(std::move(channel)) {
-  for (const auto& [name, entry] : methods.entries()) {
-    const Method& method = entry.method;
+  for (const auto& [name, method] : methods.entries()) {
     for (const std::string& path : method.http_paths) {
       const auto* const descriptor = google::protobuf::DescriptorPool::generated_pool()->FindMethodByName(
           absl::StrReplaceAll(std::string(method.label()), {{"/", "."}}));

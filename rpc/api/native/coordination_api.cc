@@ -98,7 +98,7 @@ class NativeWatchStream final : public WatchStream<v1::WatchRequest, v1::WatchRe
       response.set_cancelled(true);
       response.set_oldest_revision(update.oldest);
     }
-    Send(response);
+    SendSoon(response);
     return true;
   }
 

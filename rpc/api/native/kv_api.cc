@@ -72,7 +72,7 @@ void KvApi::Offer(Methods& methods, Method method) {
   if constexpr (kIsPipelined<Request>) {
     constexpr size_t kCase = PipelinedMethodOf<Request>::kRequestCase;
     pipelined_metrics_.resize(std::max(pipelined_metrics_.size(), kCase + 1));
-    pipelined_metrics_[kCase] = methods.Find(method.path)->method.metrics;
+    pipelined_metrics_[kCase] = methods.Find(method.path)->metrics;
   }
 }
 

@@ -162,7 +162,10 @@ PipelineService::PipelineService(EventLoop& loop, Admission& admission, Budget& 
       }) {
   // `RequestBatch` applies the limit on fields to each request.
   methods.Add<v1::RequestBatch, v1::ResponseBatch>(
-      {.path = "/decree.v1.KV/Pipeline", .access = Access::kWrite, .request_bytes_max = kClientMessageBytesMax},
+      {.path = "/decree.v1.KV/Pipeline",
+       .access = Access::kWrite,
+       .request_bytes_max = kClientMessageBytesMax,
+       .takes_bytes = true},
       [this](std::unique_ptr<ServerCall> call) { std::make_shared<Pipeline>(*this, std::move(call))->Begin(); });
 }
 

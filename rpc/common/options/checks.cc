@@ -21,11 +21,9 @@ std::string ListOf(const std::vector<std::string>& words) {
   return list;
 }
 
-// An option whose text `parse` turns into a quantity, and `format` back into text.
-template <typename Value, typename Quantity>
-CLI::Option* AddQuantity(CLI::App& app, const std::string& name, Value& value, const std::string& what,
-                         const char* type, Quantity low, Quantity high, StatusOr<Quantity> (*parse)(const std::string&),
-                         std::string (*format)(Quantity)) {
+template <typename Quantity>
+CLI::Validator QuantityBetween(Quantity low, Quantity high, StatusOr<Quantity> (*parse)(const std::string&),
+                               std::string (*format)(Quantity)) {
   const std::string range = StrCat(format(low), " to ", format(high));
   const auto check = [=](const std::string& text) -> std::string {
     const StatusOr<Quantity> parsed = parse(text);
@@ -35,6 +33,14 @@ CLI::Option* AddQuantity(CLI::App& app, const std::string& name, Value& value, c
     if (*parsed < low || *parsed > high) return StrCat(text, meant, " is not allowed; allowed is ", range);
     return {};
   };
+  return {check, range};
+}
+
+// An option whose text `parse` turns into a quantity, and `format` back into text.
+template <typename Value, typename Quantity>
+CLI::Option* AddQuantity(CLI::App& app, const std::string& name, Value& value, const std::string& what,
+                         const char* type, Quantity low, Quantity high, StatusOr<Quantity> (*parse)(const std::string&),
+                         std::string (*format)(Quantity)) {
   // It is called for a text that has passed the check.
   const std::function<void(const std::string&)> set = [&value, parse](const std::string& text) {
     value = static_cast<Value>(*parse(text));
@@ -42,7 +48,7 @@ CLI::Option* AddQuantity(CLI::App& app, const std::string& name, Value& value, c
   return app.add_option_function<std::string>(name, set, what)
       ->type_name(type)
       ->default_str(format(static_cast<Quantity>(value)))
-      ->check(CLI::Validator(check, range));
+      ->check(QuantityBetween(low, high, parse, format));
 }
 
 CLI::Validator WholeNumber(int64_t low, int64_t high, const std::string& range) {
@@ -107,6 +113,24 @@ CLI::Option* AddDuration(CLI::App& app, const std::string& name, Duration& value
 CLI::Option* AddBytes(CLI::App& app, const std::string& name, size_t& value, const std::string& what, uint64_t low,
                       uint64_t high) {
   return AddQuantity<size_t, uint64_t>(app, name, value, what, "SIZE", low, high, &ParseBytes, &FormatBytes);
+}
+
+CLI::Validator BytesBetween(uint64_t low, uint64_t high) {
+  return QuantityBetween<uint64_t>(low, high, &ParseBytes, &FormatBytes);
+}
+
+CLI::Option* AddAutomatic(CLI::App& app, const std::string& name, const std::string& what, const CLI::Validator& check,
+                          const std::function<void(const std::string&)>& set) {
+  const std::function<void(const std::string&)> set_unless_automatic = [set](const std::string& text) {
+    if (text != kAutomatic) set(text);
+  };
+  const auto check_unless_automatic = [check](std::string text) {
+    const std::string problem = text == kAutomatic ? "" : check(text);
+    return problem.empty() ? problem : StrCat(problem, ", or ", kAutomatic);
+  };
+  return app.add_option_function<std::string>(name, set_unless_automatic, what)
+      ->default_str(kAutomatic)
+      ->check(CLI::Validator(check_unless_automatic, check.get_description()));
 }
 
 }  // namespace decree::rpc

@@ -2,6 +2,7 @@
 // What the values of options may be. Errors name the value and what is allowed instead.
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -30,5 +31,12 @@ CLI::Option* AddDuration(CLI::App& app, const std::string& name, Duration& value
                          Duration high);
 CLI::Option* AddBytes(CLI::App& app, const std::string& name, size_t& value, const std::string& what, uint64_t low,
                       uint64_t high);
+
+// The value of an option whose default depends on the machine.
+inline constexpr char kAutomatic[] = "auto";
+// An option that passes `check` or is "auto", the default. `set` is called for any other value.
+CLI::Option* AddAutomatic(CLI::App& app, const std::string& name, const std::string& what, const CLI::Validator& check,
+                          const std::function<void(const std::string&)>& set);
+CLI::Validator BytesBetween(uint64_t low, uint64_t high);
 
 }  // namespace decree::rpc

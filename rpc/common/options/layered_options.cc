@@ -280,7 +280,9 @@ int LayeredOptions::Refuse(std::string_view text, std::ostream& err) const {
 }
 
 std::string LayeredOptions::TomlLineOf(const Entry& entry) const {
-  const auto written = [&entry](const std::string& value) { return entry.is_bare ? value : TomlQuoted(value); };
+  const auto written = [&entry](const std::string& value) {
+    return entry.is_bare && value != kAutomatic ? value : TomlQuoted(value);
+  };
   const bool is_list = entry.option->get_items_expected_max() > 1;
   const bool is_set = entry.option->count() > 0;
   std::vector<std::string> values;

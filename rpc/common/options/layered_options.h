@@ -50,6 +50,17 @@ class LayeredOptions {
     Register(rpc::AddBytes(app_, "--" + name, value, what, low, high), name, false);
     entries_.back().with_unit = [&value] { return FormatBytes(value); };
   }
+  // The same for options whose default is called "auto", because the current `value` depends on the machine.
+  void AddAutomaticBytes(const std::string& name, size_t& value, const std::string& what, uint64_t low, uint64_t high) {
+    const auto set = [&value](const std::string& text) { value = *ParseBytes(text); };
+    Register(AddAutomatic(app_, "--" + name, what, BytesBetween(low, high), set)->type_name("SIZE"), name, false);
+    entries_.back().with_unit = [&value] { return FormatBytes(value); };
+  }
+  template <typename Count>
+  void AddAutomaticCount(const std::string& name, Count& value, const std::string& what, int64_t low, int64_t high) {
+    const auto set = [&value](const std::string& text) { value = static_cast<Count>(std::stoll(text)); };
+    Register(AddAutomatic(app_, "--" + name, what, Between(low, high), set)->type_name("NUMBER"), name, true);
+  }
   // Adds an option that is "on" or "off".
   CLI::Option* AddSwitch(const std::string& name, bool& value, const std::string& what);
   CLI::Option* AddFlag(const std::string& name, bool& value, const std::string& what) {

@@ -16,6 +16,8 @@ options() {
     sed -E -e 's/; not set, and has its default$//' -e '/^# (not set, and has its default|set on the command line)$/d'
 }
 
+unset DECREED_FRONT_THREADS
+
 # ---- The example holds every option, as it is explained and with its default, and can be used as it is ----
 expect 0 decreed serve --print-config --data /var/lib/decree
 cp "$work/out" "$work/printed"

@@ -28,6 +28,7 @@ decree_test(NAME rpc_test LABEL unit
     limits/ages_test.cc
     limits/answer_batches_test.cc
     limits/budget_test.cc
+    limits/call_queue_test.cc
     limits/caller_address_test.cc
     limits/fair_line_test.cc
     limits/fair_queue_test.cc
@@ -46,6 +47,7 @@ decree_test(NAME rpc_test LABEL unit
     server/directory/file_system_kind_test.cc
     server/directory/rebuild_test.cc
     server/directory/store_upkeep_test.cc
+    server/machine_test.cc
     server/process/log_file_test.cc
     server/process/logging_test.cc
     server/process/service_manager_test.cc
@@ -63,6 +65,7 @@ decree_test(NAME rpc_test LABEL unit
     transport/callers_test.cc
     transport/connections_test.cc
     transport/file_limit_test.cc
+    transport/front_test.cc
     transport/listener_test.cc
     transport/memory_guard_test.cc
     transport/port_test.cc

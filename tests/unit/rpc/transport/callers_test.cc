@@ -158,5 +158,18 @@ TEST_F(CallersTest, AConnectionIsInUseUntilItsAnswersHaveHadTimeToLeave) {
   EXPECT_EQ(use_.busy_until.load(), now_);
 }
 
+TEST_F(CallersTest, AClientIsSaturatedWhileMostOfItsShareIsBeingServed) {
+  const std::string address = "ipv4:10.0.0.1:1";
+  ASSERT_TRUE(Call(address, 59));
+  Serve(59);
+  EXPECT_FALSE(callers_.IsSaturated(address, now_));
+  ASSERT_TRUE(Call(address, 1));
+  EXPECT_TRUE(callers_.IsSaturated("ipv4:10.0.0.1:2", now_));
+  EXPECT_FALSE(callers_.IsSaturated("ipv4:10.0.0.2:1", now_));
+  Answer(60);
+  EXPECT_TRUE(callers_.IsSaturated(address, now_)) << "it has had no time to read the responses";
+  EXPECT_FALSE(callers_.IsSaturated(address, now_ + Seconds(1))) << "idle calls must make room instead";
+}
+
 }  // namespace
 }  // namespace decree::rpc

@@ -230,7 +230,7 @@ class Talker final : public ServerCall::Handler {
   void WriteOn() {
     if (call_->is_writing() || call_->is_ending()) return;
     EXPECT_FALSE(std::exchange(awaits_written_, true)) << "a write has ended, and nobody was told";
-    call_->Write(message_);
+    call_->Write(Payload::Encode(message_));
   }
   bool is_gone() const { return is_gone_; }
 

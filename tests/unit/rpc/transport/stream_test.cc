@@ -43,7 +43,8 @@ class OwingStream final : public Stream<v1::GetRequest, v1::RangeResponse> {
   bool OwesResponses() const override { return !owed.empty(); }
 };
 
-class StreamTest : public testing::Test {
+// The parameter is the number of front threads.
+class StreamTest : public testing::TestWithParam<size_t> {
  protected:
   static constexpr char kShort[] = "/test.Service/Short";
   static constexpr char kLongLived[] = "/test.Service/LongLived";
@@ -101,12 +102,17 @@ class StreamTest : public testing::Test {
   Budget answers_{loop_, {}};
   Port port_{loop_,
              answers_,
-             {.address = "127.0.0.1:0", .calls = {.calls = 8, .streams = 4}, .message_bytes_max = kMessageBytesMax}};
+             {.address = "127.0.0.1:0",
+              .calls = {.calls = 8, .streams = 4},
+              .message_bytes_max = kMessageBytesMax,
+              .front_threads = GetParam()}};
   StreamGroup group_{answers_};
   std::vector<std::shared_ptr<OwingStream>> streams_;
 };
 
-TEST_F(StreamTest, SendsEveryOwedResponseInOrderBeforeItEndsAtShutdown) {
+INSTANTIATE_TEST_SUITE_P(FrontThreads, StreamTest, testing::Values(0, 4));
+
+TEST_P(StreamTest, SendsEveryOwedResponseInOrderBeforeItEndsAtShutdown) {
   const auto caller = Connect();
   Caller::Call& call = Open(*caller, kShort, {"a", "b", "c", "d"});
   group_.Shutdown([] { return AskAnother("shutting down"); });
@@ -118,11 +124,11 @@ TEST_F(StreamTest, SendsEveryOwedResponseInOrderBeforeItEndsAtShutdown) {
   EXPECT_GT(answers_.held(), 0U);
   EXPECT_THAT(ReadAll(*caller, call), testing::ElementsAre("a", "b", "cd"));
   EXPECT_EQ(caller->Status(call).error_code(), grpc::StatusCode::UNAVAILABLE);
-  EXPECT_EQ(answers_.held(), 0U);
+  while (answers_.held() > 0) Turn();
   EXPECT_EQ(caller->Status(caller->Begin(kShort)).error_message(), "shutting down");
 }
 
-TEST_F(StreamTest, EndsWithOkAfterAHalfCloseOnceItOwesNothing) {
+TEST_P(StreamTest, EndsWithOkAfterAHalfCloseOnceItOwesNothing) {
   const auto caller = Connect();
   Caller::Call& call = Open(*caller, kShort, {"a"});
   call.stream->WritesDone(loop_.Tag(call.sent));
@@ -134,14 +140,14 @@ TEST_F(StreamTest, EndsWithOkAfterAHalfCloseOnceItOwesNothing) {
   EXPECT_TRUE(caller->Status(call).ok());
 }
 
-TEST_F(StreamTest, RejectsARequestOverItsMethodsLimit) {
+TEST_P(StreamTest, RejectsARequestOverItsMethodsLimit) {
   const auto caller = Connect();
   const grpc::Status status = caller->Status(Open(*caller, kShort, {std::string(5000, 'k')}));
   EXPECT_EQ(status.error_code(), grpc::StatusCode::INVALID_ARGUMENT);
   EXPECT_THAT(status.error_message(), testing::HasSubstr("decree.v1.GetRequest of at most 64 fields and 4096 bytes"));
 }
 
-TEST_F(StreamTest, LongLivedStreamsHaveAPoolOfTheirOwn) {
+TEST_P(StreamTest, LongLivedStreamsHaveAPoolOfTheirOwn) {
   const auto caller = Connect();
   Caller::Call& first = Open(*caller, kLongLived, {"a"});
   for (int i = 0; i < 2; ++i) Open(*caller, kLongLived, {"a"});
@@ -159,7 +165,7 @@ TEST_F(StreamTest, LongLivedStreamsHaveAPoolOfTheirOwn) {
   EXPECT_FALSE(streams_.back()->has_ended());
 }
 
-TEST_F(StreamTest, AQuietLongLivedStreamIsNotResetForOtherCalls) {
+TEST_P(StreamTest, AQuietLongLivedStreamIsNotResetForOtherCalls) {
   const auto watcher = Connect();
   for (int i = 0; i < 3; ++i) Open(*watcher, kLongLived, {"a"});
   clock_.Pass(Seconds(10));

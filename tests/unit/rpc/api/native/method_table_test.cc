@@ -18,10 +18,10 @@ TEST(MethodTableTest, HasEveryRpcOfItsServicesWithTheRightTypes) {
     ASSERT_NE(service, nullptr) << name;
     for (int i = 0; i < service->method_count(); ++i) {
       const google::protobuf::MethodDescriptor& rpc = *service->method(i);
-      const Methods::Entry* const entry = methods.Find(StrCat("/", name, "/", rpc.name()));
+      const Method* const entry = methods.Find(StrCat("/", name, "/", rpc.name()));
       ASSERT_NE(entry, nullptr) << rpc.full_name();
-      EXPECT_EQ(entry->method.request_type, rpc.input_type()) << rpc.full_name();
-      EXPECT_EQ(entry->method.response_type, rpc.output_type()) << rpc.full_name();
+      EXPECT_EQ(entry->request_type, rpc.input_type()) << rpc.full_name();
+      EXPECT_EQ(entry->response_type, rpc.output_type()) << rpc.full_name();
     }
   }
 }

@@ -1,0 +1,68 @@
+#include "rpc/limits/call_queue.h"
+
+#include <utility>
+
+namespace decree::rpc {
+namespace {
+
+// Shorter than the work that is under way when backpressure holds calls back.
+constexpr Duration kBackpressurePause = Milliseconds(1);
+
+}  // namespace
+
+CallQueue::CallQueue(Scheduler& loop, const Limits& limits, Backpressure backpressure)
+    : loop_(loop),
+      limits_(limits),
+      backpressure_(std::move(backpressure)),
+      timer_(loop.timers(), [this] { StartWaiting(); }) {}
+
+bool CallQueue::HasTurn() {
+  if (std::exchange(iteration_, loop_.iteration()) != loop_.iteration()) started_ = 0;
+  return started_ < limits_.per_iteration && !backpressure_.is_congested();
+}
+
+bool CallQueue::TryStart(const std::string& connection) {
+  if (size_ > 0 || !HasTurn() || backpressure_.is_saturated(connection)) return false;
+  ++started_;
+  return true;
+}
+
+void CallQueue::Add(const std::string& connection, Time due, Start start) {
+  const auto [entry, is_new] = connections_.try_emplace(connection);
+  std::deque<Waiting>& calls = entry->second;
+  calls.push_back({.due = due, .start = std::move(start)});
+  if (size_ >= limits_.waiting || calls.size() > limits_.waiting_per_connection) {
+    Start oldest = std::move(calls.front().start);
+    calls.pop_front();
+    if (is_new) connections_.erase(entry);
+    return oldest();
+  }
+  if (is_new) turns_.push_back(&*entry);
+  ++size_;
+  if (is_new || !timer_.is_set()) timer_.Set(loop_.RoughlyNow());
+}
+
+void CallQueue::StartWaiting() {
+  const Time now = loop_.Now();
+  for (size_t skipped = 0; skipped < turns_.size() && HasTurn();) {
+    Connections::value_type* const next = turns_.front();
+    auto& [connection, calls] = *next;
+    turns_.pop_front();
+    if (now < calls.front().due && backpressure_.is_saturated(connection)) {
+      turns_.push_back(next);
+      ++skipped;
+      continue;
+    }
+    Start start = std::move(calls.front().start);
+    calls.pop_front();
+    calls.empty() ? static_cast<void>(connections_.erase(connections_.find(connection))) : turns_.push_back(next);
+    skipped = 0;
+    --size_;
+    ++started_;
+    start();
+  }
+  // Strictly later than now, or the timer would run again in this iteration.
+  if (size_ > 0) timer_.Set(loop_.Now() + (started_ < limits_.per_iteration ? kBackpressurePause : Duration(1)));
+}
+
+}  // namespace decree::rpc
