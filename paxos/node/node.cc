@@ -146,7 +146,7 @@ void Node::Turn() {
   if (replica_.NextDeadline() <= now) replica_.OnTick(now, out_);
   // A state can only be replaced while nothing else is under way.
   log_.KeepHere(replica_.MayInstall() || replica_.learner().snapshot().is_waiting());
-  if (std::exchange(writes_wait_, false)) {
+  if (!log_.is_out() && std::exchange(writes_wait_, false)) {
     KeepMembers();
     TrimLog();
     ReadLog();

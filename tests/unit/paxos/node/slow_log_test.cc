@@ -152,6 +152,7 @@ TEST_F(SlowLogTest, IsTrimmedHoweverMuchIsWritten) {
   std::optional<BackgroundWork> work = Begin(*node, "a");
   for (int i = 0; i < 20; ++i) {
     node->Propose("waits already", kTimeNever, Into(ends_));
+    node->Turn();
     Finish(*work, *node);
     work = node->TakeLogWork();
     ASSERT_TRUE(work.has_value());
