@@ -93,6 +93,7 @@ class StateMachine final : public paxos::StateMachine {
   // The state as applied so far; the same object until the next `Apply`. For the applying thread.
   std::shared_ptr<const View> view();
   uint64_t SizeBytes() const { return store_->SizeBytes(); }
+  size_t CacheBytes() const { return newest_->bytes(); }
   // The newest revision of those known that was made at this log time or before; 0 if there is none.
   uint64_t RevisionAt(paxos::LogTime time) const;
   const RevisionJumps& jumps() const { return jumps_; }

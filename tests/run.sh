@@ -60,7 +60,11 @@ run_part() {  # NAME [CTEST_OPTION...]
     simulation) run_ctest long-sim "${@:2}" ;;
     processes) run_ctest long-cluster "${@:2}" ;;
     hostile | soak) run_ctest "$@" ;;
-    front-threads) front_threads=4 run_ctest 'cluster|long-cluster|hostile|soak' "${@:2}" ;;
+    front-threads)
+      local front_threads=4 quick_code=0
+      run_part quick -L '^cluster$' "${@:2}" || quick_code=$?
+      run_ctest 'long-cluster|hostile|soak' "${@:2}" && return "$quick_code"
+      ;;
     planted-bugs) "$top/tests/sim/planted_bugs.sh" "${@:2}" ;;
     libraries) "$top/tests/current_libraries.sh" "${@:2}" ;;
     etcd) "$top/tests/etcd/run.sh" "${@:2}" ;;

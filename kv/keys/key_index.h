@@ -25,6 +25,9 @@ namespace decree::kv {
 
 class KeyIndex {
  public:
+  // At the least, for keys of a usual size.
+  static constexpr size_t kEntryBytesPerHashByte = 4;
+
   // `bytes` is the size of all entries; an entry takes its key and about 20 bytes. The hash table takes another 5 to 10
   // bytes an entry.
   explicit KeyIndex(size_t bytes);

@@ -46,6 +46,8 @@ class NewestRecords {
   // until it is read: most values are written more often than they are read at this node, and LevelDB still has them in
   // memory anyway.
   void Set(std::string_view key, const std::optional<KeyCounters>& counters);
+  // The memory that the index and the cache take at present.
+  size_t bytes() const { return index_.bytes() + index_.bytes() / KeyIndex::kEntryBytesPerHashByte + cache_->bytes(); }
   // For views to share.
   const std::shared_ptr<RecordCache>& cache() const { return cache_; }
 

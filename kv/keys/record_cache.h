@@ -40,6 +40,10 @@ class RecordCache {
   bool ReadValueAt(std::string_view key, uint64_t revision, std::string& value);
   // Adds a change that was current in some view, unless the current one is here.
   void Offer(std::string change);
+  size_t bytes() {
+    const std::lock_guard lock(mutex_);
+    return bytes_;
+  }
 
  private:
   struct Entry {

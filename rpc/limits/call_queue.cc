@@ -1,6 +1,7 @@
 #include "rpc/limits/call_queue.h"
 
 #include <utility>
+#include <vector>
 
 namespace decree::rpc {
 namespace {
@@ -27,40 +28,47 @@ bool CallQueue::TryStart(const std::string& connection) {
   return true;
 }
 
-void CallQueue::Add(const std::string& connection, Time due, Start start) {
+void CallQueue::Add(const std::string& connection, Time due, size_t weight, Start start) {
   const auto [entry, is_new] = connections_.try_emplace(connection);
   std::deque<Waiting>& calls = entry->second;
-  calls.push_back({.due = due, .start = std::move(start)});
-  if (size_ >= limits_.waiting || calls.size() > limits_.waiting_per_connection) {
-    Start oldest = std::move(calls.front().start);
-    calls.pop_front();
+  calls.push_back({.due = due, .weight = weight, .start = std::move(start)});
+  ++size_;
+  weight_ += weight;
+  if (weight_ > limits_.weight || calls.size() > limits_.waiting_per_connection) {
+    Start oldest = TakeOldest(calls);
     if (is_new) connections_.erase(entry);
     return oldest();
   }
   if (is_new) turns_.push_back(&*entry);
-  ++size_;
   if (is_new || !timer_.is_set()) timer_.Set(loop_.RoughlyNow());
+}
+
+CallQueue::Start CallQueue::TakeOldest(std::deque<Waiting>& calls) {
+  Waiting oldest = std::move(calls.front());
+  calls.pop_front();
+  --size_;
+  weight_ -= oldest.weight;
+  return std::move(oldest.start);
 }
 
 void CallQueue::StartWaiting() {
   const Time now = loop_.Now();
-  for (size_t skipped = 0; skipped < turns_.size() && HasTurn();) {
+  std::vector<Connections::value_type*> saturated;
+  while (!turns_.empty() && HasTurn()) {
     Connections::value_type* const next = turns_.front();
     auto& [connection, calls] = *next;
     turns_.pop_front();
     if (now < calls.front().due && backpressure_.is_saturated(connection)) {
-      turns_.push_back(next);
-      ++skipped;
+      saturated.push_back(next);
       continue;
     }
-    Start start = std::move(calls.front().start);
-    calls.pop_front();
+    Start start = TakeOldest(calls);
     calls.empty() ? static_cast<void>(connections_.erase(connections_.find(connection))) : turns_.push_back(next);
-    skipped = 0;
-    --size_;
     ++started_;
     start();
   }
+  // They keep their turns.
+  turns_.insert(turns_.begin(), saturated.begin(), saturated.end());
   // Strictly later than now, or the timer would run again in this iteration.
   if (size_ > 0) timer_.Set(loop_.Now() + (started_ < limits_.per_iteration ? kBackpressurePause : Duration(1)));
 }

@@ -26,8 +26,8 @@ class CallQueue {
 
   struct Limits {
     size_t per_iteration = 256;
-    // Beyond these numbers of waiting calls, one starts for each that is added, and meets the port's limit on calls.
-    size_t waiting = 8192;
+    // Beyond these, a connection's oldest call starts for each that it adds, and meets the port's limit on calls.
+    size_t weight = 8192;
     size_t waiting_per_connection = 2048;
   };
 
@@ -42,19 +42,22 @@ class CallQueue {
 
   // Whether a new call may start without waiting. If so, it counts as started.
   bool TryStart(const std::string& connection);
-  // The call is overdue from `due` on, but never passes an older one of its connection.
-  void Add(const std::string& connection, Time due, Start start);
+  // The call is overdue from `due` on, but never passes an older one of its connection. `weight` stands for its
+  // memory, and is 1 for a small request.
+  void Add(const std::string& connection, Time due, size_t weight, Start start);
 
   size_t size() const { return size_; }
 
  private:
   struct Waiting {
     Time due;
+    size_t weight;
     Start start;
   };
   using Connections = std::unordered_map<std::string, std::deque<Waiting>>;
 
   bool HasTurn();
+  Start TakeOldest(std::deque<Waiting>& calls);
   void StartWaiting();
 
   Scheduler& loop_;
@@ -63,6 +66,7 @@ class CallQueue {
   Connections connections_;                     // Invariant: each has a call.
   std::deque<Connections::value_type*> turns_;  // the same, next first
   size_t size_ = 0;
+  size_t weight_ = 0;
   uint64_t iteration_ = 0;
   size_t started_ = 0;  // in that iteration
   Timer timer_;

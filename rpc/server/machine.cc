@@ -88,10 +88,10 @@ size_t Machine::KeyIndexBytes() const { return ShareOf(memory_bytes, 24, kv::Mem
 
 size_t Machine::RecordCacheBytes() const { return ShareOf(memory_bytes, 32, kv::MemoryOptions().record_cache_bytes); }
 
-size_t Machine::OpenTables() const {
-  constexpr uint64_t kOtherFiles = 10'000;  // connections above all
+size_t Machine::OpenTables(size_t connections) const {
+  const uint64_t other_files = connections + 5000;  // HTTP, peers and the log
   constexpr uint64_t kMax = 65'536;
-  const uint64_t fitting = std::min(memory_bytes / 64 / kOpenTableBytes, files - std::min(files, kOtherFiles));
+  const uint64_t fitting = std::min(memory_bytes / 64 / kOpenTableBytes, files - std::min(files, other_files));
   return std::clamp<uint64_t>(fitting, kv::StoreOptions().open_files_max, kMax);
 }
 

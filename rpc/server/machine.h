@@ -18,7 +18,8 @@ struct Machine {
   size_t FrontThreads() const;
   size_t KeyIndexBytes() const;
   size_t RecordCacheBytes() const;
-  size_t OpenTables() const;
+  // Leaves files for this many client connections.
+  size_t OpenTables(size_t connections) const;
 
   size_t cores = 1;
   uint64_t memory_bytes = 0;

@@ -125,7 +125,8 @@ void Ports::Check() {
 }
 
 MemoryGuard::Actions Ports::MemoryActions() {
-  return {.reset_busiest =
+  return {.measure = [this] { return MemoryGuard::MeasureHeld() + unused_cache_bytes_; },
+          .reset_busiest =
               [this] {
                 client_.ResetBusiest();
                 peer_.ResetBusiest();

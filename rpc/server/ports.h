@@ -4,6 +4,7 @@
 //
 // Not thread-safe.
 
+#include <atomic>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -53,6 +54,9 @@ class Ports {
   ResponsePools& client_answers() { return client_answers_; }
   Budget& peer_answers() { return peer_answers_; }
 
+  // The memory guard counts this as used, so that clients cannot take what the caches have yet to fill.
+  void SetUnusedCacheBytes(size_t bytes) { unused_cache_bytes_ = bytes; }
+
   void FillStatus(v1::NodeStatusResponse& status);
   void FillSnapshot(NodeSnapshot& snapshot);
   void ReportProblems(NodeProblems& problems) const;
@@ -74,6 +78,7 @@ class Ports {
   Port peer_;
   HttpPorts http_;
   Timer check_timer_;
+  std::atomic<size_t> unused_cache_bytes_{0};
   mutable std::mutex memory_mutex_;
   RecentProblems memory_problems_;  // guarded by `memory_mutex_`
   MemoryGuard memory_;              // Last: its thread uses the above.

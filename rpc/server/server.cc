@@ -31,6 +31,8 @@ constexpr Duration kDrainMax = Milliseconds(800);
 constexpr Duration kLookEvery = Milliseconds(5);
 constexpr Duration kShutdownMax = Milliseconds(200);
 constexpr Duration kCloseMax = Milliseconds(700);
+// Meanwhile the caches grow by much less than the slack in --memory.
+constexpr Duration kMeasureCachesEvery = Milliseconds(250);
 // The status page waits this long for other nodes, and a shutdown for the page.
 constexpr Duration kReportWithinMax = Seconds(2);
 
@@ -107,6 +109,7 @@ Server::Server(const ServerOptions& options, const FileShares& files, Ports::Tls
       log_writer_(loop_, "log"),
       apply_reads_(loop_, "apply-read", kReadThreads),
       exit_timer_(loop_.timers(), [this] { CheckExit(); }),
+      cache_timer_(loop_.timers(), [this] { MeasureCaches(); }),
       stop_wakeup_(loop_, [this] { is_stopping_ = is_told_to_stop_ = true; }) {
   // No client keeps this thread busy, so other nodes are heard in time.
   if (options_.front_threads > 0) loop_.PollOnThread("peer");
@@ -180,6 +183,7 @@ void Server::MakeServices() {
 
 void Server::OpenPorts() {
   peers_.Open(ports_.peer().methods(), *node_, [this](const ForwardedCall& call) { services_->OnForwarded(call); });
+  MeasureCaches();
   ports_.Open(clock_, node_->replica());
   monitor_->Publish();
   ports_.ServeHttp(monitor_->handler());
@@ -190,6 +194,12 @@ void Server::OpenPorts() {
 void Server::CheckExit() {
   if (!node_->replica().WhyItMustEnd().empty()) is_stopping_ = true;
   exit_timer_.Set(loop_.Now() + Seconds(1));
+}
+
+void Server::MeasureCaches() {
+  const kv::StateMachine& machine = *storage_->machine;
+  ports_.SetUnusedCacheBytes(options_.UnusedCacheBytes(machine.CacheBytes(), machine.SizeBytes()));
+  cache_timer_.Set(loop_.Now() + kMeasureCachesEvery);
 }
 
 // ---- Running ----

@@ -46,6 +46,7 @@ class Server {
   void OpenPorts();
   // Stops the node if the cluster has rejected it.
   void CheckExit();
+  void MeasureCaches();
   // One turn: waits for events, `until` at most, and handles all that follows from them.
   void Step(Time until);
   // Gives to other threads what would hold the loop up.
@@ -81,6 +82,7 @@ class Server {
   bool is_told_to_stop_ = false;
   bool is_closed_ = false;
   Timer exit_timer_;
+  Timer cache_timer_;
   Wakeup stop_wakeup_;
 };
 

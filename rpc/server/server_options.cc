@@ -212,7 +212,7 @@ void SetAutomaticDefaults(const Machine& machine, ServerOptions& options) {
   options.front_threads = machine.FrontThreads();
   options.memory.key_index_bytes = machine.KeyIndexBytes();
   options.memory.record_cache_bytes = machine.RecordCacheBytes();
-  options.store.open_files_max = static_cast<int>(machine.OpenTables());
+  options.store.open_files_max = 0;  // It also depends on --connections-max.
 }
 
 void AddLoggingOptions(LayeredOptions& all, ServerOptions& options) {
@@ -495,10 +495,29 @@ Admission::Limits ServerOptions::AdmissionLimits() const {
   return {.requests_max = requests_max, .bytes_max = core.pending_bytes_max};
 }
 
+namespace {
+
+// Of the key index, the record cache, and the open tables beyond the least default.
+size_t GrowingCacheBytes(const kv::MemoryOptions& memory, int open_files) {
+  const size_t more_index =
+      memory.key_index_bytes - std::min(memory.key_index_bytes, kv::MemoryOptions().key_index_bytes);
+  const size_t more_hashes = more_index / kv::KeyIndex::kEntryBytesPerHashByte >> 20 << 20;
+  const auto more_tables = static_cast<size_t>(std::max(open_files - kv::StoreOptions().open_files_max, 0));
+  return memory.key_index_bytes + more_hashes + memory.record_cache_bytes + more_tables * kOpenTableBytes;
+}
+
+}  // namespace
+
+size_t ServerOptions::UnusedCacheBytes(size_t cached_bytes, uint64_t store_bytes) const {
+  constexpr uint64_t kTableBytes = 2 << 20;
+  const size_t tables = std::min<uint64_t>(store_bytes / kTableBytes, store.open_files_max);
+  const size_t used = std::max(cached_bytes + tables * kOpenTableBytes, GrowingCacheBytes({}, 0));
+  const size_t capacity = GrowingCacheBytes(memory, store.open_files_max);
+  return capacity - std::min(capacity, used);
+}
+
 size_t ServerOptions::MemoryMax() const {
-  const auto more_tables = static_cast<size_t>(std::max(store.open_files_max - kv::StoreOptions().open_files_max, 0));
-  const size_t caches =
-      memory.key_index_bytes + memory.record_cache_bytes + store.block_cache_bytes + more_tables * kOpenTableBytes;
+  const size_t caches = GrowingCacheBytes(memory, store.open_files_max) + store.block_cache_bytes;
   const size_t more_pending =
       core.pending_bytes_max - std::min(core.pending_bytes_max, CoreDefaults().pending_bytes_max);
   const size_t more_ranges = 2 * (range_bytes_max - std::min(range_bytes_max, ResponsePools::kDefaultLargeBytesMax));
@@ -560,7 +579,8 @@ CommandLine ParseCommandLine(const std::vector<std::string>& arguments, std::ost
   bool print_config = false;
   app.add_flag("--print-config", print_config, "Print the effective options as a --config file, and exit")
       ->group(kCommonOptions);
-  SetAutomaticDefaults(Machine::Read(), line.server);
+  const Machine machine = Machine::Read();
+  SetAutomaticDefaults(machine, line.server);
   AddIdentityOptions(all, line.server);
   AddAuthOptions(all, line.server);
   AddProtocolOptions(all, line.server);
@@ -581,6 +601,8 @@ CommandLine ParseCommandLine(const std::vector<std::string>& arguments, std::ost
     line.exit_code = *exit_code;
     return line;
   }
+  if (int& files = line.server.store.open_files_max; files == 0)
+    files = static_cast<int>(machine.OpenTables(line.server.connections_max));
   const auto refuse = [&](std::string_view why) {
     line.exit_code = all.Refuse(why, err);
     return line;

@@ -84,6 +84,8 @@ struct ServerOptions {
   Admission::Limits AdmissionLimits() const;
   // The memory that the whole process may use, in bytes.
   size_t MemoryMax() const;
+  // The part of that which is for caches beyond their least default sizes, and which they do not use yet.
+  size_t UnusedCacheBytes(size_t cached_bytes, uint64_t store_bytes) const;
   // The memory of the long-lived streams beyond the default number, in bytes.
   size_t ExtraStreamBytes() const;
 

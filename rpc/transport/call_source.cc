@@ -9,6 +9,8 @@ namespace {
 
 // How many calls are awaited at a time, so that a burst need not wait for a request for each one.
 constexpr int kAwaited = 128;
+constexpr size_t kCreditPerRequest = 2;
+constexpr size_t kCreditMax = 64;
 
 }  // namespace
 
@@ -27,7 +29,9 @@ void CallSource::OnArrived(std::unique_ptr<GrpcCall> arrived) {
   GrpcCall::Await(*this, service_);
   GrpcCall& wire = *arrived;
   const Method* const method = methods_.Find(wire.path());
-  const bool reads_early = front_.has_thread() && method != nullptr && ExpectsSmallRequest(wire.caller());
+  Credit* const credit = front_.has_thread() && method != nullptr ? &CreditOf(wire.caller()) : nullptr;
+  const bool reads_early = credit != nullptr && credit->reads > 0;
+  if (reads_early) --credit->reads;
   auto call = std::make_unique<ServerCall>(front_, std::move(arrived), method, reads_early);
   if (reads_early) wire.ReadEarly();
   front_.Report([this, call = std::move(call)]() mutable {
@@ -37,16 +41,15 @@ void CallSource::OnArrived(std::unique_ptr<GrpcCall> arrived) {
 }
 
 void CallSource::NoteRequest(const std::string& caller, size_t bytes) {
-  const size_t hash = std::hash<std::string>()(caller);
-  RecentSize& recent = recent_sizes_[hash % recent_sizes_.size()];
-  const size_t before = recent.caller_hash == hash ? recent.bytes : 0;
-  recent = {.caller_hash = hash, .bytes = std::max(bytes, before - before / 4)};
+  size_t& reads = CreditOf(caller).reads;
+  reads = bytes <= GrpcCall::kSmallBytes ? std::min(reads + kCreditPerRequest, kCreditMax) : 0;
 }
 
-bool CallSource::ExpectsSmallRequest(const std::string& caller) const {
+CallSource::Credit& CallSource::CreditOf(const std::string& caller) {
   const size_t hash = std::hash<std::string>()(caller);
-  const RecentSize& recent = recent_sizes_[hash % recent_sizes_.size()];
-  return recent.caller_hash == hash && recent.bytes <= GrpcCall::kSmallBytes;
+  Credit& credit = credits_[hash % credits_.size()];
+  if (credit.caller_hash != hash) credit = {.caller_hash = hash};
+  return credit;
 }
 
 }  // namespace decree::rpc

@@ -34,20 +34,22 @@ class CallSource {
   void NoteRequest(const std::string& caller, size_t bytes);
 
  private:
-  // Two connections may compete for an entry. Their requests are then read when the loop asks for them.
-  struct RecentSize {
+  // How many more requests of a connection may be read early. Each small request earns some, and a large one ends it,
+  // so a burst of large ones never bypasses the budget by more than the small ones before it have earned.
+  struct Credit {
     size_t caller_hash = 0;
-    size_t bytes = 0;
+    size_t reads = 0;
   };
 
-  bool ExpectsSmallRequest(const std::string& caller) const;
+  // Two connections may compete for an entry, and then take each other's credit away.
+  Credit& CreditOf(const std::string& caller);
 
   Front& front_;
   grpc::AsyncGenericService& service_;
   const Methods& methods_;
   const ServerCall::Receive& receive_;
   int awaited_ = 0;
-  std::array<RecentSize, 4096> recent_sizes_{};
+  std::array<Credit, 4096> credits_{};
 };
 
 }  // namespace decree::rpc

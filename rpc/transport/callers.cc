@@ -117,6 +117,12 @@ std::shared_ptr<Callers::Connection> Callers::Find(const std::string& address) {
   return connection;
 }
 
+size_t Callers::ExpectedBytesOf(const std::string& address) const {
+  const auto found = connections_.find(address);
+  const std::shared_ptr<Connection> connection = found == connections_.end() ? nullptr : found->second.lock();
+  return connection == nullptr ? 0 : connection->expected_bytes_.value_or(0);
+}
+
 bool Callers::IsSaturated(const std::string& address, Time now) {
   const size_t close_to_share = calls_.LimitOf() / 2;
   if (calls_.held() < close_to_share) return false;

@@ -169,6 +169,8 @@ class Callers {
 
   // The connection from `address`. It is forgotten when nobody holds the pointer any more.
   std::shared_ptr<Connection> Find(const std::string& address);
+  // The size of the connection's recent requests; 0 if that is unknown.
+  size_t ExpectedBytesOf(const std::string& address) const;
   // Whether the client of this address is close to its share of the calls, and most of them are being served or just
   // were. A new call had better wait for one of those than be rejected, or have a connection reset.
   bool IsSaturated(const std::string& address, Time now);

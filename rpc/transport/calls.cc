@@ -14,6 +14,9 @@ namespace {
 // New calls wait while a front thread has this many tasks to run. Calls that are served, but whose responses it has yet
 // to send, would otherwise fill the port's limit on calls.
 constexpr size_t kFrontBacklogMax = 512;
+// What gRPC holds of an unread request, at most. The queue then takes 32 MiB of its quota.
+constexpr size_t kUnreadBytesMax = 64 << 10;
+constexpr size_t kBytesPerWeight = 4 << 10;
 // No call waits longer, whatever its deadline.
 constexpr Duration kTimeoutMax = Seconds(60);
 // A call that is rejected after a shorter wait is no sign of overload.
@@ -73,9 +76,12 @@ void Calls::OnArrived(std::unique_ptr<ServerCall> call) {
   const std::string& caller = call->caller();
   if (!may_wait || queue_.TryStart(caller)) return Start(std::move(call), kTimeNever);
   RARE_CASE("a call waits for its turn to start");
+  const Duration timeout =
+      call->Deadline() == kTimeNever ? call->method().default_timeout : call->Deadline() - call->arrived_at();
   // The rest of its time is for serving it.
-  const Time due = call->arrived_at() + std::min(call->TimeLeft(), kTimeoutMax) / 5 * 4;
-  queue_.Add(caller, due, [this, call = std::move(call), due]() mutable { Start(std::move(call), due); });
+  const Time due = call->arrived_at() + std::min(timeout, kTimeoutMax) / 5 * 4;
+  const size_t weight = 1 + std::min(callers_.ExpectedBytesOf(caller), kUnreadBytesMax) / kBytesPerWeight;
+  queue_.Add(caller, due, weight, [this, call = std::move(call), due]() mutable { Start(std::move(call), due); });
 }
 
 void Calls::Start(std::unique_ptr<ServerCall> call, Time due) {
@@ -95,8 +101,10 @@ void Calls::Start(std::unique_ptr<ServerCall> call, Time due) {
     ++rejected_;
     if (due != kTimeNever && due - call->arrived_at() >= kLongWait && !call->is_ending())
       overloaded_until_ = loop_.RoughlyNow() + kOverloadedFor;
-    static const Failure kTooBusy = Overloaded("the node is too busy to start this request before its deadline");
-    return Refusal::Tell(std::move(call), kTooBusy);
+    const std::string why = "the node is too busy to start this request before its deadline";
+    // etcd's clients reopen a stream only after UNAVAILABLE.
+    const Failure failure = call->method().is_long_lived ? AskAnother(why) : Overloaded(why);
+    return Refusal::Tell(std::move(call), failure);
   }
   const Method& method = call->method();
   VLOG(2) << "call: method=" << method.label() << " access=" << NameOf(method.access)

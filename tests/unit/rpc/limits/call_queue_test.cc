@@ -18,7 +18,7 @@ class CallQueueTest : public testing::Test {
       if (queue_.TryStart(connection)) {
         started_ += call;
       } else {
-        queue_.Add(connection, manual_.loop().Now() + Seconds(1), [this, call] { started_ += call; });
+        queue_.Add(connection, manual_.loop().Now() + Seconds(1), weight_, [this, call] { started_ += call; });
       }
     }
   }
@@ -30,10 +30,11 @@ class CallQueueTest : public testing::Test {
 
   ManualLoop manual_;
   bool is_congested_ = false;
+  size_t weight_ = 1;
   std::string started_;
   std::string saturated_;
   CallQueue queue_{manual_.loop(),
-                   {.per_iteration = 3, .waiting = 8, .waiting_per_connection = 6},
+                   {.per_iteration = 3, .weight = 8, .waiting_per_connection = 6},
                    {.is_congested = [this] { return is_congested_; },
                     .is_saturated = [this](const std::string& connection) { return connection == saturated_; }}};
 };
@@ -69,6 +70,13 @@ TEST_F(CallQueueTest, OthersPassASaturatedConnectionUntilItsCallsAreOverdue) {
   EXPECT_EQ(TakeStarted(), "a");
   saturated_.clear();
   EXPECT_EQ(NextIteration(), "A");
+}
+
+TEST_F(CallQueueTest, HoldsFewerLargeCalls) {
+  is_congested_ = true;
+  weight_ = 4;
+  Arrive("abc");
+  EXPECT_EQ(TakeStarted(), "c");
 }
 
 TEST_F(CallQueueTest, AtItsLimitsTheSendersOldestCallStarts) {

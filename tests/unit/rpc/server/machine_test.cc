@@ -63,16 +63,17 @@ TEST_F(MachineTest, DefaultsGrowWithTheMachineWithinBounds) {
   EXPECT_EQ(small.FrontThreads(), 0U);
   EXPECT_EQ(small.KeyIndexBytes(), 48 * kMiB);
   EXPECT_EQ(small.RecordCacheBytes(), 40 * kMiB);
-  EXPECT_EQ(small.OpenTables(), 500U);
+  EXPECT_EQ(small.OpenTables(4096), 500U);
   const Machine usual{.cores = 8, .memory_bytes = 24 * kGiB, .files = 65'536};
   EXPECT_EQ(usual.FrontThreads(), 6U);
   EXPECT_EQ(usual.KeyIndexBytes(), kGiB);
   EXPECT_EQ(usual.RecordCacheBytes(), 768 * kMiB);
-  EXPECT_EQ(usual.OpenTables(), 12'288U);
+  EXPECT_EQ(usual.OpenTables(4096), 12'288U);
+  EXPECT_EQ(usual.OpenTables(60'000), 536U) << "connections come first";
   const Machine huge{.cores = 128, .memory_bytes = 1024 * kGiB, .files = UINT64_MAX};
   EXPECT_EQ(huge.FrontThreads(), 8U);
   EXPECT_EQ(huge.KeyIndexBytes(), 4095 * kMiB);
-  EXPECT_EQ(huge.OpenTables(), 65'536U);
+  EXPECT_EQ(huge.OpenTables(4096), 65'536U);
 }
 
 }  // namespace

@@ -1,4 +1,5 @@
 #include "rpc/server/server_options.h"
+#include "rpc/server/machine.h"
 
 #include <unistd.h>
 
@@ -192,15 +193,40 @@ TEST_F(ServerOptionsTest, HelpIsNoError) {
 TEST_F(ServerOptionsTest, TheMemoryHasRoomForCachesAndRequests) {
   const size_t by_default = ServerOptions().MemoryMax();
   EXPECT_EQ(by_default >> 20, 1024 + 48 + 40 + 4u);
-  for (const char* const option :
-       {"--memory=1025MiB", "--key-index=49MiB", "--record-cache=41MiB", "--block-cache=5MiB", "--pending-max=49MiB"}) {
-    const CommandLine line = Parse({"serve", "--data", "/d", option});
+  const auto parse_with_least_caches = [this](const std::string& option) {
+    std::vector<std::string> words{"serve", "--data", "/d", option};
+    for (const std::string least : {"--key-index=48MiB", "--record-cache=40MiB", "--open-files-max=500"}) {
+      if (!option.starts_with(least.substr(0, least.find('=')))) words.push_back(least);
+    }
+    return Parse(words);
+  };
+  for (const char* const option : {"--memory=1025MiB", "--key-index=49MiB", "--record-cache=41MiB",
+                                   "--block-cache=5MiB", "--pending-max=49MiB", "--open-files-max=532"}) {
+    const CommandLine line = parse_with_least_caches(option);
     ASSERT_EQ(line.action, Action::kRun) << err_.str();
     EXPECT_EQ(line.server.MemoryMax(), by_default + (1 << 20)) << option;
   }
   // Fewer requests are no reason to reset connections earlier.
-  const CommandLine fewer = Parse({"serve", "--data", "/d", "--pending-max=32MiB"});
+  const CommandLine fewer = parse_with_least_caches("--pending-max=32MiB");
   EXPECT_EQ(fewer.server.MemoryMax(), by_default);
+}
+
+TEST_F(ServerOptionsTest, LargeCachesAddOnlyWhatTheyHoldToTheMemoryInUse) {
+  const ServerOptions large = Parse({"serve", "--data=/d", "--key-index=1GiB", "--record-cache=2GiB"}).server;
+  EXPECT_EQ(large.MemoryMax() - large.UnusedCacheBytes(0, 0), ServerOptions().MemoryMax());
+  EXPECT_EQ((large.MemoryMax() - large.UnusedCacheBytes(500 << 20, 128 << 20)) >> 20, 1024 + 500 + 2 + 4U);
+}
+
+TEST_F(ServerOptionsTest, AutoFollowsTheMachineAndIsPrintedAsSuch) {
+  const CommandLine line =
+      Parse({"serve", "--data=/d", "--front-threads=auto", "--open-files-max=900", "--print-config"});
+  EXPECT_EQ(line.server.front_threads, Machine::Read().FrontThreads());
+  EXPECT_EQ(line.server.memory.key_index_bytes, Machine::Read().KeyIndexBytes());
+  EXPECT_EQ(line.server.store.open_files_max, 900);
+  EXPECT_THAT(line.config, HasSubstr("\nfront-threads = \"auto\"\n"));
+  EXPECT_THAT(line.config, HasSubstr("\nopen-files-max = 900\n"));
+  EXPECT_EQ(Parse({"serve", "--data=/d", "--front-threads=many"}).exit_code, 2);
+  EXPECT_THAT(err_.str(), HasSubstr("allowed is 0 to 64, or auto"));
 }
 
 TEST_F(ServerOptionsTest, InitNamesTheMembers) {

@@ -19,6 +19,7 @@ namespace {
 constexpr char kEcho[] = "/test.Service/Echo";
 constexpr char kHealth[] = "/test.Service/Health";
 constexpr char kStream[] = "/test.Service/Stream";
+constexpr char kLongLived[] = "/test.Service/LongLived";
 
 // Reads and writes only when the test says so.
 class ManualCall final : public ServerCall::Handler {
@@ -60,8 +61,9 @@ class FrontTest : public testing::TestWithParam<size_t> {
     if (GetParam() > 0) loop_.PollOnThread("peer");
     EXPECT_TRUE(port_.Bind().ok());
     EXPECT_TRUE(port_.Serve().ok());
-    for (const Method& method : {Method{.path = kEcho, .request_bytes_max = 1 << 20, .request_fields_max = 1000},
-                                 Method{.path = kHealth, .access = Access::kPublic}}) {
+    for (const Method& method :
+         {Method{.path = kEcho, .request_bytes_max = 1 << 20, .request_fields_max = 1000},
+          Method{.path = kHealth, .access = Access::kPublic}, Method{.path = kLongLived, .is_long_lived = true}}) {
       OfferUnary<v1::PutRequest, v1::KeyValue>(port_.methods(), method, nullptr, [this](const auto& call) {
         ++served_;
         call->response().set_key(call->request().key());
@@ -185,7 +187,7 @@ class WaitingCallsTest : public FrontTest {
   // Returns a call that waits, and so do all later ones.
   Caller::Call& Fill(Duration timeout) {
     for (;;) {
-      for (int i = 0; i < 8; ++i) caller_->Begin(kEcho);
+      for (int i = 0; i < 8; ++i) caller_->Begin(kStream);
       for (int i = 0; i < 8; ++i) Turn();
       if (port_.CountUsage().calls_waiting > 0) break;
     }
@@ -201,20 +203,29 @@ INSTANTIATE_TEST_SUITE_P(FrontThreads, WaitingCallsTest, testing::Values(0, 1));
 
 TEST_P(WaitingCallsTest, ACallWithEnoughTimeLeftIsServed) {
   Caller::Call& call = Fill(Seconds(1000));
-  clock_.Pass(Seconds(700));
+  clock_.Pass(Seconds(1));
   runs_timers_ = true;
   EXPECT_EQ(caller_->AnswerTo<v1::KeyValue>(call).response.key(), "waits");
 }
 
 TEST_P(WaitingCallsTest, ACallThatWouldEndTooLateIsRejectedUnread) {
   Caller::Call& call = Fill(Seconds(1000));
-  clock_.Pass(Seconds(900));
+  clock_.Pass(Seconds(50));
   runs_timers_ = true;
   const auto answer = caller_->AnswerTo<v1::KeyValue>(call);
   EXPECT_EQ(answer.status.error_code(), grpc::StatusCode::RESOURCE_EXHAUSTED);
   EXPECT_EQ(answer.detail.SerializeAsString(), Overloaded("").ToDetail().SerializeAsString());
   EXPECT_EQ(served_, 1);
   EXPECT_TRUE(port_.IsOverloaded());
+}
+
+TEST_P(WaitingCallsTest, ALongLivedStreamThatHasWaitedTooLongIsSentElsewhere) {
+  Fill(Seconds(1000));
+  Caller::Call& watch = caller_->Begin(kLongLived);
+  EXPECT_TRUE(Ask(kHealth, PutOf("")).status.ok());
+  clock_.Pass(Seconds(5));
+  runs_timers_ = true;
+  EXPECT_EQ(caller_->Status(watch).error_code(), grpc::StatusCode::UNAVAILABLE);
 }
 
 TEST_P(WaitingCallsTest, ACancelledCallIsDiscarded) {
