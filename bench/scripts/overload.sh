@@ -32,7 +32,7 @@ fi
 
 # It fails if a request does, which the table tells.
 load() {
-  "${client_cores[@]}" "$bin/decree-bench" --target "$system" --endpoints "$endpoints" --load "$load" --keys 10000 --json "$@" ||
+  "${client_cores[@]}" "$bin/decree-bench" --target "$target" --endpoints "$endpoints" --load "$load" --keys 10000 --json "$@" ||
     [ $? = 1 ]
 }
 statuses() { if [ "$system" = decree ]; then "$bin/decree" --endpoints "$endpoints" status --json; else echo "[]"; fi; }
@@ -63,11 +63,12 @@ measure() {  # NAME OPTIONS...
 }
 
 for system in $systems; do
+  target=$system
   case $system in
     decree)
       measure "Decree, calls" --unary
       measure "Decree, pipelines"
-      measure "Decree, etcd's API" --target etcd
+      target=etcd measure "Decree, etcd's API"
       ;;
     etcd) measure etcd ;;
   esac

@@ -67,24 +67,13 @@ def measure(node: Node, keys: int, duration: int) -> list[str]:
     node.await_first_read()
     cluster.preload(keys, *node.target, "--timeout", "60s")
 
-    def run(load: str, in_flight: int, *flags: str) -> systems.Result:
-        workload = [
-            "--keys",
-            keys,
-            "--load",
-            load,
-            "--in-flight",
-            in_flight,
-            "--duration",
-            duration,
-            "--timeout",
-            "60s",
-        ]
-        return cluster.measure(*node.target, *workload, *flags)
+    def run(load: str, in_flight: int, *flags: str, seconds: int = duration) -> systems.Result:
+        workload = ["--keys", keys, "--load", load, "--in-flight", in_flight, "--duration", seconds]
+        return cluster.measure(*node.target, *workload, "--timeout", "60s", *flags)
 
     unary = ["--unary"] if is_decree else []
     results = [run("get", 256, *unary), run("get", 256) if is_decree else None, run("range", 64, *unary)]
-    count_us = run("count", 1, *unary, "--duration", f"{duration + keys // 2_000_000}s")["latency_us"]["p50"]
+    count_us = run("count", 1, *unary, seconds=duration + keys // 2_000_000)["latency_us"]["p50"]
     results += [run("put", 256, *unary), run("put", 256) if is_decree else None]
     rates = [f"{result['throughput']:,.0f}" if result else "" for result in results]
     memory = max(systems.busiest_server(result)["resident_mib"] for result in results if result)
