@@ -15,7 +15,7 @@ from typing import Any
 TOP = Path(__file__).resolve().parents[2]
 BIN = Path(os.environ.get("DECREE_BIN", TOP / "build/bin"))
 # The options of decree-bench for each way to reach Decree.
-WAYS = {"unary": ["--unary"], "etcd API": ["--target", "etcd"], "pipelined": []}
+WAYS: dict[str, list[str]] = {"unary": ["--unary"], "etcd API": ["--target", "etcd"], "pipelined": []}
 
 Result = dict[str, Any]
 
