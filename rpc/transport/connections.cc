@@ -123,6 +123,11 @@ bool Connections::DisplaceOneOf(Client& client, Time now) {
   }
   RARE_CASE("a connection was shut down for another");
   connections.splice(connections.end(), connections, connections.begin(), found);
+  // After a shutdown gRPC would still read a flood that has arrived, out of the memory guard's reach.
+  if (HasUnread(found->fd)) {
+    Reset(client, found);
+    return true;
+  }
   // gRPC notices the shutdown and closes the file. Its number may already belong to another file.
   if (FileOf(found->fd) == found->file) shutdown(found->fd, SHUT_RDWR);
   Forget(client, found);

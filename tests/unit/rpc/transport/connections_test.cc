@@ -1,9 +1,12 @@
 #include "rpc/transport/connections.h"
 
+#include <arpa/inet.h>
+#include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include <array>
+#include <cerrno>
 #include <string>
 #include <vector>
 
@@ -61,6 +64,32 @@ TEST_F(ConnectionsTest, TheOldestIdleOneOfAClientMakesRoomForItsNext) {
               ElementsAre(Verdict::kAdmitted, Verdict::kAdmitted, Verdict::kAdmitted, Verdict::kAdmittedForAnother));
   EXPECT_FALSE(IsOpen(0));
   for (size_t i = 1; i < 4; ++i) EXPECT_TRUE(IsOpen(i)) << i;
+  EXPECT_EQ(connections_.Count(now_), 3u);
+}
+
+// The memory guard no longer knows such a connection, so it could not stop a flood that gRPC has yet to read.
+TEST_F(ConnectionsTest, ADisplacedConnectionLosesItsUnreadData) {
+  const int listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  const int client = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  sockaddr_in loopback{.sin_family = AF_INET, .sin_port = 0, .sin_addr = {htonl(INADDR_LOOPBACK)}, .sin_zero = {}};
+  auto* const address = reinterpret_cast<sockaddr*>(&loopback);
+  socklen_t size = sizeof(loopback);
+  ASSERT_EQ(bind(listener, address, size), 0);
+  ASSERT_EQ(listen(listener, 1), 0);
+  ASSERT_EQ(getsockname(listener, address, &size), 0);
+  ASSERT_EQ(connect(client, address, size), 0);
+  const int server = accept4(listener, nullptr, nullptr, SOCK_CLOEXEC);
+  close(listener);
+  pairs_.push_back({server, client});
+  verdicts_.push_back(connections_.Admit(server, "0", "a", now_));
+  Send(0);
+  pollfd readable{.fd = server, .events = POLLIN, .revents = 0};
+  ASSERT_EQ(poll(&readable, 1, 60'000), 1);
+
+  for (int i = 0; i < 3; ++i) Connect("a");
+  char byte = 0;
+  EXPECT_EQ(recv(server, &byte, 1, MSG_DONTWAIT), -1);
+  EXPECT_EQ(errno, ECONNRESET);
   EXPECT_EQ(connections_.Count(now_), 3u);
 }
 
