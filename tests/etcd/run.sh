@@ -18,8 +18,9 @@ if [ ! -s "$TOOLS/classpath" ]; then
   mvn --quiet --batch-mode --file "$here/java/pom.xml" dependency:build-classpath -Dmdep.outputFile="$TOOLS/classpath" ||
     skip "cannot download jetcd"
 fi
-"$top/deploy/build.sh" decreed decree
+"$top/deploy/build.sh" decreed decree decree-bench
 
 [ $# -gt 0 ] || timeout 900 "$here/differential_test.py" Live
 [ $# -gt 0 ] || timeout 900 "$here/mirror_test.py"
+[ $# -gt 0 ] || timeout 900 "$here/benchmarks_test.py"
 timeout 2400 "$here/clients_test.py" --verbose "$@"

@@ -1,4 +1,5 @@
 #include "kv/history/range_scan.h"
+#include "kv/history/change_runs.h"
 
 #include <map>
 
@@ -69,6 +70,17 @@ TEST_F(RangeScanTest, ReadingAheadAndSkippingRecordsChangeNoResult) {
   EXPECT_EQ(next.value(), std::next(contents.lower_bound(range.first), 50)->first);
   ASSERT_TRUE(view->Scan({**next, range.end}, view->state().revision, list, {.needs_records = false}).ok());
   EXPECT_EQ(keys.size(), std::distance(contents.lower_bound(range.first), contents.lower_bound(range.end)));
+}
+
+TEST_F(RangeScanTest, OnlyRunsOfConsecutiveRevisionsAreReadAhead) {
+  const uint64_t before = kv_->machine().view()->state().revision;
+  for (const char* const key : {"d", "b", "c", "a", "outside", "e", "f"}) kv_->Apply({PutCommand(key, "v")});
+  const auto view = kv_->machine().view();
+  ChangeRuns runs(*view->snapshot());
+  runs.ReadAhead({.first = "a", .end = "g"}, 100);
+  EXPECT_TRUE(runs.Covers("f"));
+  EXPECT_FALSE(runs.Covers("outside"));
+  for (uint64_t i = 1; i <= 7; ++i) EXPECT_EQ(runs.Take({.main = before + i}).has_value(), i <= 4) << i;
 }
 
 TEST_F(RangeScanTest, BoundsAreInclusiveBelowAndExclusiveAbove) {

@@ -80,6 +80,16 @@ TEST_F(SlowLogTest, ACommandWaitsForItAndTheRestGoesOn) {
   EXPECT_THAT(machine_.commands, testing::ElementsAre("a", "b", "c"));
 }
 
+TEST_F(SlowLogTest, AFastLogIsWrittenOnTheOtherThreadOnRequest) {
+  const auto node = Start(log_, machine_);
+  LeadAndExecute(*node, {"fast"});
+  node->AlwaysHandOutLogWork();
+  const BackgroundWork work = Begin(*node, "a");
+  EXPECT_THAT(ends_, IsEmpty());
+  Finish(work, *node);
+  EXPECT_THAT(ends_, SizeIs(1));
+}
+
 TEST_F(SlowLogTest, TheNextWriteBeginsBeforeTheLastIsApplied) {
   const auto node = Start(log_, machine_);
   LeadAndExecute(*node, {"fast"});

@@ -56,6 +56,7 @@ class FrontTest : public testing::TestWithParam<size_t> {
       : port_(loop_, answers_,
               {.address = "127.0.0.1:0",
                .message_bytes_max = kMessageBytesMax,
+               .memory_max = 64 << 20,
                .queue = queue,
                .front_threads = GetParam()}) {
     if (GetParam() > 0) loop_.PollOnThread("peer");
@@ -70,7 +71,8 @@ class FrontTest : public testing::TestWithParam<size_t> {
         call->Finish();
       });
     }
-    port_.methods().Add<v1::PutRequest, v1::KeyValue>({.path = kStream}, [this](std::unique_ptr<ServerCall> call) {
+    const Method stream{.path = kStream, .request_bytes_max = 1 << 20};
+    port_.methods().Add<v1::PutRequest, v1::KeyValue>(stream, [this](std::unique_ptr<ServerCall> call) {
       stream_ = std::make_shared<ManualCall>(std::move(call));
       stream_->wire->Begin(stream_);
     });
@@ -177,6 +179,31 @@ TEST_P(FrontTest, WritesSeveralMessagesAtOnceAndInOrder) {
     }
     while (stream_->writes < write) Turn();
   }
+}
+
+using EarlyReadTest = FrontTest;
+INSTANTIATE_TEST_SUITE_P(FrontThreads, EarlyReadTest, testing::Values(1));
+
+// A request that exceeds the flow control window is sent in full only if the server reads it.
+TEST_P(EarlyReadTest, SmallRequestsEarnEarlyReadsAndALargeOneEndsThem) {
+  const grpc::ByteBuffer large = Caller::Bytes(PutOf(std::string(900'000, 'k')));
+  const auto send_large = [&]() -> Caller::Call& {
+    stream_ = nullptr;
+    Caller::Call& call = OpenStream();
+    while (!call.begun.is_set()) Turn();
+    call.stream->Write(large, loop_.Tag(call.sent));
+    return call;
+  };
+  for (int i = 0; i < 3; ++i) ASSERT_TRUE(Ask(kEcho, PutOf("small")).status.ok());
+  const Caller::Call& early = send_large();
+  while (!early.sent.is_set()) Turn();
+  ReadOne();
+
+  const Caller::Call& late = send_large();
+  for (int i = 0; i < 20; ++i) ASSERT_TRUE(Ask(kHealth, PutOf("")).status.ok());
+  EXPECT_FALSE(late.sent.is_set());
+  ReadOne();
+  while (!late.sent.is_set()) Turn();
 }
 
 // Every call that may wait does so, until the test lets the timers run.
