@@ -9,6 +9,7 @@
 
 #include "kv/store/memory_reads.h"
 #include "kv/store/table_check.h"
+#include "kv/store/table_size.h"
 #include "kv/store/torn_manifest.h"
 #include "paxos/base/end_process.h"
 
@@ -16,7 +17,6 @@ namespace decree::kv {
 namespace {
 
 constexpr int kBloomBitsPerKey = 10;
-constexpr uint64_t kTableBytes = 2 << 20;  // LevelDB's default
 constexpr size_t kMemorySlack = 32 << 20;
 constexpr size_t kWriteBufferMax = 1 << 30;  // LevelDB takes more for less than nothing
 constexpr int kMomentMicroseconds = 1000;

@@ -17,13 +17,13 @@ CallQueue::CallQueue(Scheduler& loop, const Limits& limits, Backpressure backpre
       backpressure_(std::move(backpressure)),
       timer_(loop.timers(), [this] { StartWaiting(); }) {}
 
-bool CallQueue::HasTurn() {
+bool CallQueue::MayStart() {
   if (std::exchange(iteration_, loop_.iteration()) != loop_.iteration()) started_ = 0;
   return started_ < limits_.per_iteration && !backpressure_.is_congested();
 }
 
 bool CallQueue::TryStart(const std::string& connection) {
-  if (size_ > 0 || !HasTurn() || backpressure_.is_saturated(connection)) return false;
+  if (size_ > 0 || !MayStart() || backpressure_.is_saturated(connection)) return false;
   ++started_;
   return true;
 }
@@ -39,7 +39,7 @@ void CallQueue::Add(const std::string& connection, Time due, size_t weight, Star
     if (is_new) connections_.erase(entry);
     return oldest();
   }
-  if (is_new) turns_.push_back(&*entry);
+  if (is_new) rotation_.push_back(&*entry);
   if (is_new || !timer_.is_set()) timer_.Set(loop_.RoughlyNow());
 }
 
@@ -54,21 +54,21 @@ CallQueue::Start CallQueue::TakeOldest(std::deque<Waiting>& calls) {
 void CallQueue::StartWaiting() {
   const Time now = loop_.Now();
   std::vector<Connections::value_type*> saturated;
-  while (!turns_.empty() && HasTurn()) {
-    Connections::value_type* const next = turns_.front();
+  while (!rotation_.empty() && MayStart()) {
+    Connections::value_type* const next = rotation_.front();
     auto& [connection, calls] = *next;
-    turns_.pop_front();
+    rotation_.pop_front();
     if (now < calls.front().due && backpressure_.is_saturated(connection)) {
       saturated.push_back(next);
       continue;
     }
     Start start = TakeOldest(calls);
-    calls.empty() ? static_cast<void>(connections_.erase(connections_.find(connection))) : turns_.push_back(next);
+    calls.empty() ? static_cast<void>(connections_.erase(connections_.find(connection))) : rotation_.push_back(next);
     ++started_;
     start();
   }
-  // They keep their turns.
-  turns_.insert(turns_.begin(), saturated.begin(), saturated.end());
+  // They keep their places in the rotation.
+  rotation_.insert(rotation_.begin(), saturated.begin(), saturated.end());
   // Strictly later than now, or the timer would run again in this iteration.
   if (size_ > 0) timer_.Set(loop_.Now() + (started_ < limits_.per_iteration ? kBackpressurePause : Duration(1)));
 }

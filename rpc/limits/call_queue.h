@@ -1,8 +1,8 @@
 #pragma once
-// Paces the start of new calls, so that consensus gets its turn however many calls arrive.
+// Paces the start of new calls, so that no number of calls starves consensus.
 //
-// Each event loop iteration starts a limited number. The others wait, unread, and connections take turns. A waiting
-// call keeps one of its connection's HTTP/2 streams, so a client that sends too much is slowed by gRPC's flow control.
+// Each event loop iteration starts a limited number. The others wait unread, and start round-robin by connection. A
+// waiting call keeps one of its connection's HTTP/2 streams, so gRPC's flow control slows a client that sends too much.
 // That is better than a rejection, which costs gRPC nearly as much as a response, and which the client would retry.
 //
 // Not thread-safe.
@@ -56,15 +56,15 @@ class CallQueue {
   };
   using Connections = std::unordered_map<std::string, std::deque<Waiting>>;
 
-  bool HasTurn();
+  bool MayStart();
   Start TakeOldest(std::deque<Waiting>& calls);
   void StartWaiting();
 
   Scheduler& loop_;
   const Limits limits_;
   const Backpressure backpressure_;
-  Connections connections_;                     // Invariant: each has a call.
-  std::deque<Connections::value_type*> turns_;  // the same, next first
+  Connections connections_;                        // Invariant: each has a call.
+  std::deque<Connections::value_type*> rotation_;  // the same, next first
   size_t size_ = 0;
   size_t weight_ = 0;
   uint64_t iteration_ = 0;

@@ -12,6 +12,7 @@
 
 #include "kv/history/removed_parts.h"
 #include "kv/limits.h"
+#include "kv/store/table_size.h"
 #include "rpc/common/channel_arguments.h"
 #include "rpc/common/host_port.h"
 #include "rpc/common/options/checks.h"
@@ -509,8 +510,7 @@ size_t GrowingCacheBytes(const kv::MemoryOptions& memory, int open_files) {
 }  // namespace
 
 size_t ServerOptions::UnusedCacheBytes(size_t cached_bytes, uint64_t store_bytes) const {
-  constexpr uint64_t kTableBytes = 2 << 20;
-  const size_t tables = std::min<uint64_t>(store_bytes / kTableBytes, store.open_files_max);
+  const size_t tables = std::min<uint64_t>(store_bytes / kv::kTableBytes, store.open_files_max);
   const size_t used = std::max(cached_bytes + tables * kOpenTableBytes, GrowingCacheBytes({}, 0));
   const size_t capacity = GrowingCacheBytes(memory, store.open_files_max);
   return capacity - std::min(capacity, used);

@@ -75,7 +75,7 @@ void Calls::OnArrived(std::unique_ptr<ServerCall> call) {
       call->has_method() && call->method().access != Access::kPublic && call->method().access != Access::kPeer;
   const std::string& caller = call->caller();
   if (!may_wait || queue_.TryStart(caller)) return Start(std::move(call), kTimeNever);
-  RARE_CASE("a call waits for its turn to start");
+  RARE_CASE("a call waits in the queue before it starts");
   const Duration timeout =
       call->Deadline() == kTimeNever ? call->method().default_timeout : call->Deadline() - call->arrived_at();
   // The rest of its time is for serving it.

@@ -39,7 +39,7 @@ class CallQueueTest : public testing::Test {
                     .is_saturated = [this](const std::string& connection) { return connection == saturated_; }}};
 };
 
-TEST_F(CallQueueTest, StartsALimitedNumberInEachIterationAndConnectionsTakeTurns) {
+TEST_F(CallQueueTest, StartsALimitedNumberInEachIterationRoundRobinByConnection) {
   Arrive("aaaaAaAbc");
   manual_.Run();
   EXPECT_EQ(TakeStarted(), "aaa");
