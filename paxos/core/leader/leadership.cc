@@ -26,10 +26,18 @@ void Leadership::OnHeartbeatAck(NodeId from, const HeartbeatAck& ack, Time now) 
 }
 
 bool Leadership::IsQuorumSilent(const Configuration& configuration, Time now) const {
-  const uint32_t needed = std::max(configuration.q2, configuration.LeaseQuorum());
-  const Time heard = lease_.HeardSince(configuration, needed, since_);
   // A leader that steps down in time serves nothing stale even without a lease.
-  return now - heard > options_.election_timeout_min && !IsPlanted(PlantedBug::kReadWithoutLease);
+  if (IsPlanted(PlantedBug::kReadWithoutLease)) return false;
+  const uint32_t needed = std::max(configuration.q2, configuration.LeaseQuorum());
+  const Duration timeout = options_.election_timeout_min;
+  const Duration probe_age = now - lease_.HeardSince(configuration, needed, since_);
+  if (probe_age <= timeout) return false;
+  // On a busy leader a round trip spans several event loop iterations. Late acknowledgements show that the followers
+  // still follow, and a successor would get the same load.
+  const auto heard = std::ranges::count_if(peers_, [&](const auto& entry) {
+    return configuration.IsVoter(entry.first) && now - entry.second.heard <= timeout;
+  });
+  return heard < needed || probe_age > 2 * timeout;
 }
 
 std::optional<FullDisk> Leadership::FindFullDisk(const Configuration& configuration, Room needed, Time now) const {

@@ -46,6 +46,25 @@ TEST_F(LeadershipTest, AQuorumIsSilentAfterAnElectionTimeout) {
   EXPECT_TRUE(leadership_.IsQuorumSilent(five_, later + options_.election_timeout_min + Milliseconds(1)));
 }
 
+TEST_F(LeadershipTest, LateAcknowledgementsCountUntilTheirHeartbeatIsTwoTimeoutsOld) {
+  const Duration timeout = options_.election_timeout_min;
+  const Heartbeat heartbeat = leadership_.NextHeartbeat(B(1, 1), Slot(9), kStart);
+  const auto acknowledge = [&](uint32_t peer, Time now) {
+    leadership_.OnHeartbeatAck(NodeId(peer), {.ballot = B(1, 1), .probe = heartbeat.probe}, now);
+  };
+  const Time late = kStart + timeout / 2;
+  for (const uint32_t peer : {1, 2, 6}) acknowledge(peer, late);
+  EXPECT_TRUE(leadership_.IsQuorumSilent(five_, late + timeout)) << "n6 is no voter";
+  acknowledge(3, late);
+  EXPECT_FALSE(leadership_.IsQuorumSilent(five_, late + timeout));
+  EXPECT_TRUE(leadership_.IsQuorumSilent(five_, late + timeout + Milliseconds(1)));
+
+  const Time limit = kStart + 2 * timeout;
+  for (const uint32_t peer : {1, 2, 3}) acknowledge(peer, limit);
+  EXPECT_FALSE(leadership_.IsQuorumSilent(five_, limit));
+  EXPECT_TRUE(leadership_.IsQuorumSilent(five_, limit + Milliseconds(1)));
+}
+
 TEST_F(LeadershipTest, AQuorumThatCouldOnlyRenewTheLeaseIsNotEnough) {
   Configuration five = five_;
   five.q2 = 5;
