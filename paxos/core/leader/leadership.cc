@@ -32,10 +32,11 @@ bool Leadership::IsQuorumSilent(const Configuration& configuration, Time now) co
   const Duration timeout = options_.election_timeout_min;
   const Duration probe_age = now - lease_.HeardSince(configuration, needed, since_);
   if (probe_age <= timeout) return false;
-  // On a busy leader a round trip spans several event loop iterations. Late acknowledgements show that the followers
-  // still follow, and a successor would get the same load.
+  // On a busy leader some round trips span several event loop iterations. Late acknowledgements show that the followers
+  // still follow, and a successor would get the same load. If all are late, the link is slow, and a successor may help.
   const auto heard = std::ranges::count_if(peers_, [&](const auto& entry) {
-    return configuration.IsVoter(entry.first) && now - entry.second.heard <= timeout;
+    const auto& [id, peer] = entry;
+    return configuration.IsVoter(id) && now - peer.heard <= timeout && round_trips_.To(id) <= timeout / 2;
   });
   return heard < needed || probe_age > 2 * timeout;
 }

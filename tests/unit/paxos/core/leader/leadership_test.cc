@@ -65,6 +65,23 @@ TEST_F(LeadershipTest, LateAcknowledgementsCountUntilTheirHeartbeatIsTwoTimeouts
   EXPECT_TRUE(leadership_.IsQuorumSilent(five_, limit + Milliseconds(1)));
 }
 
+// Followers' reads would time out for as long as this node leads.
+TEST_F(LeadershipTest, LateAcknowledgementsStopCountingWhenAllAreLate) {
+  for (const uint32_t peer : {1, 2, 3}) Hear(peer, 9, kStart);
+  Time now = kStart;
+  const auto is_silent_after_slow_round = [&] {
+    const Heartbeat heartbeat = leadership_.NextHeartbeat(B(1, 1), Slot(9), now);
+    now += options_.election_timeout_min + Milliseconds(1);
+    for (const uint32_t peer : {1, 2, 3}) {
+      leadership_.OnHeartbeatAck(NodeId(peer), {.ballot = B(1, 1), .probe = heartbeat.probe}, now);
+    }
+    return leadership_.IsQuorumSilent(five_, now);
+  };
+  while (now < kStart + Seconds(5)) EXPECT_FALSE(is_silent_after_slow_round());
+  while (now < kStart + Seconds(10)) is_silent_after_slow_round();
+  EXPECT_TRUE(is_silent_after_slow_round());
+}
+
 TEST_F(LeadershipTest, AQuorumThatCouldOnlyRenewTheLeaseIsNotEnough) {
   Configuration five = five_;
   five.q2 = 5;
