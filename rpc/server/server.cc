@@ -89,6 +89,9 @@ StatusOr<std::unique_ptr<Server>> Server::Start(const ServerOptions& options, co
             << " files_max=" << files.limit << " connections_max=" << files.clients
             << " front_threads=" << options.front_threads << " client_tls=" << options.client_tls.Describe()
             << " peer_tls=" << options.peer_tls.Describe();
+  LOG(INFO) << "n" << identity.node << " limits its memory: total=" << (options.MemoryMax() >> 20)
+            << "MiB key_index=" << (options.memory.key_index_bytes >> 20)
+            << "MiB record_cache=" << (options.memory.record_cache_bytes >> 20) << "MiB open_files_max=" << files.store;
   return server;
 }
 

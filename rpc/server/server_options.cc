@@ -66,8 +66,8 @@ void AddIdentityOptions(LayeredOptions& all, ServerOptions& options) {
           "Also serve metrics, probes and the status page at this address, in clear text and without authentication")
       ->check(Address());
   all.AddAutomaticCount("front-threads", options.front_threads,
-                        "Threads for clients' TLS, HTTP/2, parsing and serialisation. auto is 0 on fewer than four "
-                        "cores, and otherwise the cores less two, up to 8",
+                        "Threads for clients' TLS, HTTP/2, parsing and serialisation; with 0 the event loop does that. "
+                        "auto is 0 on fewer than four cores, and otherwise the cores less two, up to 8",
                         0, 64);
   all.BeginGroup("TLS options");
   AddNodeTlsFlags(all, options.client_tls, options.peer_tls);
@@ -195,18 +195,19 @@ void AddStorageOptions(LayeredOptions& all, ServerOptions& options) {
   all.BeginGroup("Cache options");
   all.AddAutomaticBytes("key-index", options.memory.key_index_bytes,
                         "Maximum memory for the key index. One MiB holds 23,000 keys of 24 bytes; a put of a key "
-                        "outside the index reads the disk. auto is 1/24 of the memory, at least 48MiB",
+                        "outside the index reads the disk. auto is 1/24 of the RAM, at least 48MiB",
                         1 << 20, uint64_t{4095} << 20);
   all.AddAutomaticBytes("record-cache", options.memory.record_cache_bytes,
-                        "Maximum memory for recently read values. auto is 1/32 of the memory, from 40MiB to 4095MiB",
+                        "Maximum memory for recently read values. auto is 1/32 of the RAM, from 40MiB to 4095MiB",
                         1 << 20, uint64_t{1} << 40);
   all.AddBytes("block-cache", options.store.block_cache_bytes,
                "Memory for LevelDB's block cache, which serves reads that miss the record cache", 1 << 20,
                uint64_t{1} << 40);
-  all.AddAutomaticCount("open-files-max", options.store.open_files_max,
-                        "Maximum number of files that LevelDB keeps open. Each holds 2 MiB of data. auto is one for "
-                        "each 2 MiB of memory as far as the file limit allows, at least 500",
-                        64, 1'000'000);
+  all.AddAutomaticCount(
+      "open-files-max", options.store.open_files_max,
+      "Maximum number of files that LevelDB keeps open. Each takes 32 KiB of memory for 2 MiB on disk. "
+      "auto is one for each 2 MiB of RAM as far as the file limit allows, at least 500",
+      64, 1'000'000);
 }
 
 void SetAutomaticDefaults(const Machine& machine, ServerOptions& options) {

@@ -130,7 +130,7 @@ CLI::Option* AddAutomatic(CLI::App& app, const std::string& name, const std::str
   };
   return app.add_option_function<std::string>(name, set_unless_automatic, what)
       ->default_str(kAutomatic)
-      ->check(CLI::Validator(check_unless_automatic, check.get_description()));
+      ->check(CLI::Validator(check_unless_automatic, StrCat(check.get_description(), ", or ", kAutomatic)));
 }
 
 }  // namespace decree::rpc
