@@ -3,7 +3,9 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <charconv>
+#include <cstring>
 #include <fstream>
 #include <iomanip>
 #include <iostream>
@@ -126,7 +128,8 @@ void AddOptions(CLI::App& app, rpc::LayeredOptions& shared, Arguments& arguments
   app.add_option("--channels", arguments.target_options.channels, "Connections to each endpoint")
       ->check(rpc::Between(1, 1000))
       ->capture_default_str();
-  app.add_option("--threads", arguments.threads, "Client threads, which share the requests and the connections")
+  app.add_option("--threads", arguments.threads,
+                 "Client threads. Each gets an equal part of --rate, --in-flight and --channels, the last rounded up")
       ->check(rpc::Between(1, 256))
       ->capture_default_str();
   app.option_defaults()->group("Measurement options");
@@ -307,10 +310,15 @@ int Fail(const Status& status) {
 }
 
 int Run(Arguments& arguments) {
-  // Better now than after the run.
-  std::ofstream plot;
-  if (!arguments.plot.empty()) plot.open(arguments.plot);
-  if (!plot) return Fail(absl::UnavailableError("cannot write " + arguments.plot));
+  const auto cannot_plot = [&] {
+    return Fail(absl::UnavailableError(StrCat("cannot write ", arguments.plot, ": ", strerror(errno))));
+  };
+  // Better now than after the run. An earlier plot stays until there is a new one.
+  if (!arguments.plot.empty() && !std::ofstream(arguments.plot, std::ios::app)) return cannot_plot();
+  if (arguments.options.surge.rate > 0 && arguments.options.surge.after >= arguments.options.duration) {
+    std::cerr
+        << "decree-bench: warning: the run ends before the surge starts; lower --surge-after or raise --duration\n";
+  }
   std::vector<std::unique_ptr<Target>> targets;
   while (targets.size() < arguments.threads) {
     targets.push_back(MakeTarget(arguments));
@@ -339,10 +347,8 @@ int Run(Arguments& arguments) {
   } else {
     PrintTable(report, std::cout);
   }
-  if (!arguments.plot.empty()) {
-    plot << PlotOverTime(report);
-    if (!plot.flush()) return Fail(absl::UnknownError("cannot write " + arguments.plot));
-  }
+  if (!arguments.plot.empty() && !(std::ofstream(arguments.plot) << PlotOverTime(report) << std::flush))
+    return cannot_plot();
   return report.operations() > 0 && report.result.error_count() == 0 ? 0 : 1;
 }
 

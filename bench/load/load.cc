@@ -220,7 +220,7 @@ void Load::StartWhatIsDue(Time now) {
     }
   }
   if (phase_ != Phase::kRun || options_.rate == 0 || !options_.drops_excess) return;
-  static const Reply kDropped{.status = absl::CancelledError("dropped by the client, which has --in-flight requests")};
+  static const Reply kDropped{.status = absl::CancelledError("dropped by --drop-excess, and never sent")};
   for (DrawDue(now); !due_.empty(); due_.pop_front()) Note(Kind::kGet, {}, kDropped, now);
 }
 

@@ -64,6 +64,8 @@ fetch() {
 
 start_node() {
   pid_of "$1" >/dev/null && return
+  ! (exec 2>/dev/null 3<>"/dev/tcp/127.0.0.1/$((23790 + $1))") ||
+    fail "$(client "$1") is in use; stop the process that listens there"
   # shellcheck disable=SC2086  # several words
   setsid ${RUN_BY:-} "$etcd" --name "e$1" --data-dir "$data/e$1" --logger zap --log-level error ${WITH:-} \
     --listen-client-urls "http://$(client "$1")" --advertise-client-urls "http://$(client "$1")" \

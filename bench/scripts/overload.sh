@@ -5,7 +5,8 @@
 #   overload.sh [--limit disk|cpu] [--load put|get] [--systems "decree etcd"] [--surge SECONDS] [--after SECONDS]
 #               [--delay MS] [--in-flight N] [--busy N] [--plot FILE]
 #
-# By default the surge starts after 10 seconds and lasts 30, and the run continues for 30 more.
+# By default the surge starts after 10 seconds and lasts 30, and the run continues for 30 more. Both systems get puts.
+# --plot also draws goodput and latency over time in an SVG file.
 #
 # --limit disk, the default, makes the disk the bottleneck: each sync takes --delay (20) longer and batches are kept
 # small (Decree's --batch-max, etcd's --backend-batch-limit). Clients send every request that is due.
@@ -13,7 +14,8 @@
 # --limit cpu pins the three nodes to one core, and the load generator to the others. --busy N (0) adds processes that
 # compete for the nodes' core. Clients have at most --in-flight (4096) requests open, and drop the others.
 #
-# ETCD names the etcd binary (default: Debian's package, which is downloaded but not installed).
+# ETCD names the etcd binary (default: Debian's package, which is downloaded but not installed). DECREE_BIN names the
+# directory of Decree's programs (default: build/bin). Nodes listen from ports 17001 and 23791 on.
 set -euo pipefail
 
 top=$(cd "$(dirname "$(realpath "${BASH_SOURCE[0]}")")/../.." && pwd)
@@ -22,6 +24,8 @@ systems="decree etcd" before=10 surge=30 after=30 delay=20 plot='' limit=disk lo
 source "$top/bench/scripts/options.sh"
 read_options "systems=systems surge=number after=number delay=number plot=file limit=limit load=load in-flight=number busy=number" "$@"
 source "$top/bench/scripts/slowed_clusters.sh"
+[[ $systems != *etcd* ]] || etcd_cluster fetch
+[ -z "$plot" ] || : >>"$plot" || fail "--plot: cannot write $plot"
 
 node_core=() client_cores=() clients=(--in-flight 100000) spinners=()
 if [ "$limit" = cpu ]; then

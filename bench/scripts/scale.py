@@ -9,6 +9,7 @@ Debian's package, which is downloaded but not installed).
 import argparse
 import os
 from collections.abc import Iterator
+from pathlib import Path
 
 import systems
 
@@ -74,16 +75,19 @@ def draw(counts: list[int], results: Results) -> Iterator[str]:
 def main() -> None:
     allowed = sorted(os.sched_getaffinity(0))
     powers = [1 << power for power in range(len(allowed).bit_length())]
-    parser = argparse.ArgumentParser(
-        "scale.sh", description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter
+    parser = systems.new_parser(__doc__, "scale.sh")
+    parser.add_argument(
+        "--cores", nargs="+", type=systems.positive, default=powers, help="numbers of cores for the nodes"
     )
-    parser.add_argument("--cores", nargs="+", type=int, default=powers, help="numbers of cores for the nodes")
-    parser.add_argument("--in-flight", type=int, default=512, help="concurrent requests")
-    parser.add_argument("--duration", type=int, default=5, help="seconds for each row")
-    parser.add_argument("--plot", type=argparse.FileType("w"), default="scale.svg", help="the SVG file to write")
+    parser.add_argument("--in-flight", type=systems.positive, default=512, help="concurrent requests")
+    parser.add_argument("--duration", type=systems.positive, default=5, help="seconds for each row")
+    parser.add_argument("--plot", type=Path, default="scale.svg", help="the SVG file to write")
     options = parser.parse_args()
-    if not all(1 <= count <= len(allowed) for count in options.cores):
+    if not all(count <= len(allowed) for count in options.cores):
         parser.error(f"--cores: this process may use 1 to {len(allowed)} cores")
+    if options.plot.is_dir() or not os.access(options.plot if options.plot.exists() else options.plot.parent, os.W_OK):
+        parser.error(f"--plot: cannot write {options.plot}; name a file in a writable directory")
+    systems.require_free_port()
     results: Results = {}
     systems.print_heading(["cores", "load", "system"], ["1/s", "p99, ms"])
     for count in options.cores:
@@ -92,8 +96,8 @@ def main() -> None:
             systems.print_row(
                 count, load, name, f"{result['throughput']:,.0f}", f"{result['latency_us']['p99'] / 1000:.1f}"
             )
-    options.plot.write("\n".join(draw(options.cores, results)) + "\n")
+    options.plot.write_text("\n".join(draw(options.cores, results)) + "\n")
 
 
 if __name__ == "__main__":
-    main()
+    systems.start(main)

@@ -6,7 +6,6 @@ chosen uniformly. Ten million keys take 4 GB of disk. DECREED_ variables set Dec
 binary; without it only Decree is measured.
 """
 
-import argparse
 import os
 import subprocess
 import sys
@@ -16,7 +15,7 @@ from pathlib import Path
 
 import systems
 
-CLIENT, PEER = "127.0.0.1:17001", "127.0.0.1:17101"
+CLIENT, PEER = f"127.0.0.1:{systems.PORT}", f"127.0.0.1:{systems.PORT + 100}"
 START_SECONDS_MAX = 300
 
 
@@ -81,11 +80,18 @@ def measure(node: Node, keys: int, duration: int) -> list[str]:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
-    parser.add_argument("--keys", nargs="+", type=int, default=[100_000, 1_000_000, 10_000_000], help="numbers of keys")
-    parser.add_argument("--etcd-keys-max", type=int, default=3_000_000, help="the most keys within etcd's 2 GiB quota")
-    parser.add_argument("--duration", type=int, default=10, help="seconds for each workload")
+    parser = systems.new_parser(__doc__)
+    parser.add_argument(
+        "--keys", nargs="+", type=systems.positive, default=[100_000, 1_000_000, 10_000_000], help="numbers of keys"
+    )
+    parser.add_argument(
+        "--etcd-keys-max", type=systems.positive, default=3_000_000, help="the most keys within etcd's 2 GiB quota"
+    )
+    parser.add_argument("--duration", type=systems.positive, default=10, help="seconds for each workload")
     options = parser.parse_args()
+    systems.require_free_port()
+    if "ETCD" in os.environ:
+        systems.require_etcd()
     rates = ["gets/s", "pipelined", "ranges/s", "puts/s", "pipelined"]
     systems.print_heading(["keys", "system"], [*rates, "count, ms", "memory, MiB", "restart, s"])
     for keys in options.keys:
@@ -99,4 +105,4 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    main()
+    systems.start(main)

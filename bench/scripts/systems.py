@@ -1,12 +1,15 @@
 """Local Decree and etcd clusters, and decree-bench, for the benchmark scripts that are written in Python."""
 
+import argparse
 import json
 import os
 import shlex
+import signal
+import socket
 import subprocess
 import sys
 import tempfile
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
@@ -14,10 +17,45 @@ from typing import Any
 
 TOP = Path(__file__).resolve().parents[2]
 BIN = Path(os.environ.get("DECREE_BIN", TOP / "build/bin"))
+PORT = 17001
 # The options of decree-bench for each way to reach Decree.
 WAYS: dict[str, list[str]] = {"unary": ["--unary"], "etcd API": ["--target", "etcd"], "pipelined": []}
 
 Result = dict[str, Any]
+
+
+def start(main: Callable[[], None]) -> None:
+    """Runs a script so that Ctrl-C and SIGTERM stop its nodes, without a traceback."""
+    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, lambda received, _frame: sys.exit(128 + received))
+    main()
+
+
+def new_parser(description: str | None, name: str | None = None) -> argparse.ArgumentParser:
+    epilog = (
+        f"DECREE_BIN names the directory of Decree's programs (default: build/bin). Nodes listen from port {PORT} on."
+    )
+    return argparse.ArgumentParser(
+        name, description=description, epilog=epilog, formatter_class=argparse.ArgumentDefaultsHelpFormatter
+    )
+
+
+def positive(text: str) -> int:
+    if not text.isdecimal() or int(text) == 0:
+        raise argparse.ArgumentTypeError(f"{text!r} is not a whole number from 1, without a unit")
+    return int(text)
+
+
+def require_free_port() -> None:
+    """Otherwise the load would go to another cluster, and overwrite its keys."""
+    with socket.socket() as probe:
+        if probe.connect_ex(("127.0.0.1", PORT)) == 0:
+            sys.exit(f"port {PORT} is in use, and this benchmark needs it; stop the process that listens there")
+
+
+def require_etcd() -> None:
+    with tempfile.TemporaryDirectory() as work:
+        run([TOP / "bench/scripts/etcd_cluster.sh", "--data", work, "fetch"])
 
 
 def run(command: Sequence[object], env: dict[str, str] | None = None, cores: Iterable[int] = ()) -> str:
@@ -25,12 +63,19 @@ def run(command: Sequence[object], env: dict[str, str] | None = None, cores: Ite
     pin = ",".join(map(str, cores))
     words = [*(["taskset", "-c", pin] if pin else []), *map(str, command)]
     try:
-        done = subprocess.run(words, env={**os.environ, **(env or {})}, stdout=subprocess.PIPE, text=True, check=False)
+        process = subprocess.Popen(words, env={**os.environ, **(env or {})}, stdout=subprocess.PIPE, text=True)
     except FileNotFoundError:
         sys.exit(f"{words[0]} is missing; run ./deploy/packages.sh --bench && ./deploy/build.sh")
-    if done.returncode != 0:
-        sys.exit(f"{shlex.join(words)} failed with exit code {done.returncode}\n{done.stdout[:2000]}")
-    return done.stdout
+    try:
+        output: str = process.communicate()[0]
+    finally:
+        # An interrupted cluster script could leave a node without a pid file, so it may finish.
+        if not str(command[0]).endswith(".sh"):
+            process.kill()
+        process.wait()
+    if process.returncode != 0:
+        sys.exit(f"{shlex.join(words)} failed with exit code {process.returncode}\n{output[:2000]}")
+    return output
 
 
 @dataclass
@@ -51,13 +96,14 @@ class Cluster:
 
 @contextmanager
 def decree_cluster(*, tls: bool = False, front_threads: str = "auto", cores: Iterable[int] = ()) -> Iterator[Cluster]:
+    require_free_port()
     with tempfile.TemporaryDirectory() as work:
-        script = [TOP / "deploy/cluster.sh", "--data", f"{work}/nodes", "--base-port", 17001]
+        script = [TOP / "deploy/cluster.sh", "--data", f"{work}/nodes", "--base-port", PORT]
         try:
             said = run([*script, "up", *(["--tls"] if tls else [])], {"DECREED_FRONT_THREADS": front_threads}, cores)
             exports = [shlex.split(line)[1:] for line in said.splitlines() if line.startswith("  export ")]
             env = {name: value for line in exports for name, _, value in (word.partition("=") for word in line)}
-            yield Cluster("127.0.0.1:17001,127.0.0.1:17002,127.0.0.1:17003", env)
+            yield Cluster(",".join(f"127.0.0.1:{PORT + node}" for node in range(3)), env)
         finally:
             run([*script, "wipe"])
 

@@ -4,7 +4,6 @@
 Three nodes run on this machine, with 10,000 keys of 256 bytes. Times are in microseconds, and "main" is the event loop.
 """
 
-import argparse
 import itertools
 
 import systems
@@ -30,11 +29,13 @@ def print_run(labels: list[object], result: systems.Result) -> None:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
+    parser = systems.new_parser(__doc__)
     parser.add_argument("--front-threads", nargs="+", default=["0", "4"], help="values of that option of decreed")
     parser.add_argument("--tls", nargs="+", choices=["off", "on"], default=["off", "on"], help="mutual TLS")
-    parser.add_argument("--in-flight", nargs="+", type=int, default=[64, 256, 1024], help="concurrent requests")
-    parser.add_argument("--duration", type=int, default=3, help="seconds for each row")
+    parser.add_argument(
+        "--in-flight", nargs="+", type=systems.positive, default=[64, 256, 1024], help="concurrent requests"
+    )
+    parser.add_argument("--duration", type=systems.positive, default=3, help="seconds for each row")
     options = parser.parse_args()
     systems.print_heading(
         ["TLS", "front threads", "load", "in flight", "leader's other threads"],
@@ -51,4 +52,4 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    main()
+    systems.start(main)

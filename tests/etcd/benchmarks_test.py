@@ -1,12 +1,15 @@
 #!/usr/bin/python3
 """Runs the benchmark scripts that compare Decree with etcd at their smallest sizes. Checks their tables, not speed."""
 
+import os
+import socket
 import subprocess
 import tempfile
 import unittest
+from pathlib import Path
 from xml.dom import minidom
 
-from local_cluster import TOP
+from local_cluster import TOP, wait_for
 
 
 def table(script, *options):
@@ -18,6 +21,11 @@ def table(script, *options):
 
 def number(cell):
     return float(cell.replace(",", ""))
+
+
+def is_listening(port):
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0
 
 
 class Benchmarks(unittest.TestCase):
@@ -42,6 +50,32 @@ class Benchmarks(unittest.TestCase):
             [(row["keys"], row["system"]) for row in rows], [("500", "decree"), ("500", "etcd"), ("1,000", "decree")]
         )
         self.assertTrue(all(number(row["gets/s"]) > 0 for row in rows))
+
+    def test_a_port_in_use_is_rejected_and_the_old_plot_kept(self):
+        with tempfile.TemporaryDirectory() as work:
+            plot = Path(work, "scale.svg")
+            plot.write_text("old")
+            for script, port in [("scripts/store_size.py", 17001), ("scale.sh", 17001), ("scale.sh", 23792)]:
+                with socket.create_server(("127.0.0.1", port)):
+                    done = subprocess.run(
+                        [TOP / "bench" / script], cwd=work, capture_output=True, text=True, check=False
+                    )
+                self.assertEqual(done.returncode, 1)
+                self.assertIn(f"{port} is in use", done.stderr)
+            self.assertEqual(plot.read_text(), "old")
+
+    def test_sigterm_stops_the_nodes_and_deletes_their_data(self):
+        for script in ("threads.py", "store_size.py"):
+            with tempfile.TemporaryDirectory() as work:
+                env = {**os.environ, "TMPDIR": work}
+                with subprocess.Popen([TOP / "bench/scripts" / script], env=env, stdout=subprocess.DEVNULL) as process:
+                    try:
+                        wait_for(lambda: is_listening(17001))
+                    finally:
+                        process.terminate()
+                self.assertEqual(process.returncode, 143)
+                self.assertFalse(is_listening(17001))
+                self.assertEqual(os.listdir(work), [])
 
 
 if __name__ == "__main__":
