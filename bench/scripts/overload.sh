@@ -27,11 +27,13 @@ source "$top/bench/scripts/slowed_clusters.sh"
 [[ $systems != *etcd* ]] || etcd_cluster fetch
 [ -z "$plot" ] || : >>"$plot" || fail "--plot: cannot write $plot"
 
-node_core=() client_cores=() clients=(--in-flight 100000) spinners=()
+node_core=() client_cores=() clients=(--in-flight 100000) spinners=() probe=5
 if [ "$limit" = cpu ]; then
   read -r first others < <(python3 -c 'import os; a, *b = map(str, sorted(os.sched_getaffinity(0))); print(a, ",".join(b))')
   [ -n "$others" ] || fail "--limit cpu needs two cores"
   node_core=(taskset -c "$first") client_cores=(taskset -c "$others") clients=(--in-flight "$in_flight" --drop-excess)
+  # Long enough to include a merge of LevelDB's tables, or the capacity would be one that the nodes cannot sustain.
+  probe=20
 fi
 
 # It fails if a request does, which the table tells.
@@ -53,10 +55,10 @@ measure() {  # NAME OPTIONS...
   [ "$load" = put ] || load --preload-only --in-flight 256
   for ((i = 0; i < busy; i++)); do
     # They end by themselves if this script is interrupted.
-    "${node_core[@]}" timeout $((before + surge + after + 30)) sha256sum /dev/zero &
+    "${node_core[@]}" timeout $((probe + before + surge + after + 30)) sha256sum /dev/zero &
     spinners+=($!)
   done
-  capacity=$(load --in-flight 256 --duration 5 "${@:2}" | python3 -c 'import json, sys; print(round(json.load(sys.stdin)["throughput"]))')
+  capacity=$(load --in-flight 256 --duration "$probe" "${@:2}" | python3 -c 'import json, sys; print(round(json.load(sys.stdin)["throughput"]))')
   status=$(statuses || true)
   result=$(load --rate $((capacity * 7 / 10)) --surge $((capacity * 3)) --surge-after "$before" --surge-for "$surge" \
     --duration $((before + surge + after)) "${clients[@]}" --timeout 1s --attempts 3 "${@:2}")
