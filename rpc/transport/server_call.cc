@@ -113,15 +113,16 @@ void ServerCall::Deliver(GrpcCall::Received received) {
 
 std::shared_ptr<google::protobuf::io::ZeroCopyInputStream> ServerCall::TakeStream() {
   struct Received {
-    explicit Received(grpc::ByteBuffer& message) {
+    explicit Received(grpc::ByteBuffer& message) : reader(Take(message)) {}
+    grpc::ByteBuffer* Take(grpc::ByteBuffer& message) {
       bytes.Swap(&message);
-      reader.emplace(&bytes);
+      return &bytes;
     }
     grpc::ByteBuffer bytes;
-    std::optional<grpc::ProtoBufferReader> reader;
+    grpc::ProtoBufferReader reader;
   };
   const auto received = std::make_shared<Received>(received_.payload.bytes);
-  return {received, &*received->reader};
+  return {received, &received->reader};
 }
 
 bool ServerCall::SwapWithParsed(Message& message) {
