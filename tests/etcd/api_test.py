@@ -246,6 +246,10 @@ class Cluster(ClusterTest):
         for version in range(3, 20):
             follower.call("KV/Put", key=b"k")
             self.assertEqual(follower.call("KV/Range", key=b"k", serializable=True).kvs[0].version, version)
+        for _ in range(100):
+            revision = follower.call("KV/Put", key=b"other").header.revision
+            follower.call("KV/Compact", revision=revision)
+            self.assertIn("compacted", follower.error("KV/Range", key=b"k", revision=revision - 1, serializable=True))
 
         strict, lenient = follower.watch([("hasleader", "true")], key=b"k"), follower.watch(key=b"k")
         for node in set(wires) - {leader % 3 + 1}:

@@ -150,7 +150,16 @@ void ServeCompact(EtcdApi& api, const CallPtr<pb::CompactionRequest, pb::Compact
   request.set_revision(std::max<int64_t>(call->request().revision(), 1));
   api.kv.Serve(MakeSubCall<v1::CompactResponse>(call, request, [&api, call](const v1::CompactResponse& native) {
     const bool is_new = native.changed() || (native.oldest_revision() == 1 && call->request().revision() >= 0);
-    is_new ? api.Finish(*call, native.header().revision()) : call->Fail(ErrorFor(v1::ErrorDetail::REASON_COMPACTED));
+    if (!is_new) return call->Fail(ErrorFor(v1::ErrorDetail::REASON_COMPACTED));
+    const auto finish = [&api, call, revision = native.header().revision()] { api.Finish(*call, revision); };
+    if (api.machine.state().oldest >= native.oldest_revision()) return finish();
+    // As with etcd, serializable reads and watches at this node must see the compaction. A linearizable read waits for
+    // it to be applied here. The compaction has succeeded even if that read fails.
+    v1::GetRequest barrier;
+    barrier.set_key(std::string(1, '\0'));
+    api.kv.Serve(MakeSubCall<v1::GetResponse>(
+        call, std::move(barrier), [finish](const v1::GetResponse&) { finish(); },
+        [finish](const Failure&) { finish(); }));
   }));
 }
 
