@@ -149,13 +149,16 @@ write_client_files() {
   local targets
   [ -z "$dry_run" ] || return 0
   targets=$(endpoints "${hosts[@]}")
-  print_client_config "$targets" "$state/certs" admin >"$state/client.toml"
+  print_client_config "$targets" "$state/certs" admin >"$state/client.toml.new"
   {
     printf 'scrape_configs:\n  - job_name: decree\n    static_configs:\n      - targets: ["%s"]\n' "${targets//,/\", \"}"
     [ "${setting[tls]}" = off ] ||
       printf '    scheme: https\n    tls_config:\n      ca_file: "%s"\n      cert_file: "%s"\n      key_file: "%s"\n' \
         "$state/certs/ca.crt" "$state/certs/prometheus.crt" "$state/certs/prometheus.key"
-  } >"$state/prometheus.yml"
+  } >"$state/prometheus.yml.new"
+  # Running clients read these files, and would take an empty one for the default endpoints.
+  mv "$state/client.toml.new" "$state/client.toml"
+  mv "$state/prometheus.yml.new" "$state/prometheus.yml"
 }
 
 print_summary() {
