@@ -24,6 +24,7 @@ for bug in $bugs; do
   sizes=(3 5 7) focus=()
   case $bug in
     lease-from-ack) focus=(--faults "pause,long-delay,split" --basic-workload --service none) ;;
+    grant-replaced) focus=(--faults "cut-at-barrier,member-changes" --basic-workload --service none) ;;
     refused-value-is-proof) sizes=(5 3 7) ;;
   esac
   began=$SECONDS
