@@ -44,7 +44,7 @@ void Clients::AddPlain(const std::vector<std::string>& endpoints, const std::str
   if (looks_often) arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 200);
   const std::shared_ptr<v1::KV::Stub> stub =
       v1::KV::NewStub(grpc::CreateCustomChannel(target, grpc::InsecureChannelCredentials(), arguments));
-  Add(policy, [this, stub, policy, last_cut = -2](int number) mutable {
+  Add(policy, [this, stub, policy, cut_in_a_row = 0](int number) mutable {
     grpc::ClientContext context;
     grpc::Status status;
     if (number % 2 == 0) {
@@ -59,9 +59,12 @@ void Clients::AddPlain(const std::vector<std::string>& endpoints, const std::str
       v1::GetResponse response;
       status = stub->Get(&context, get, &response);
     }
-    // gRPC cancels a call that crosses the GOAWAY of its shutdown. The next one must go elsewhere.
-    if (status.error_code() == grpc::StatusCode::CANCELLED && std::exchange(last_cut, number) != number - 1) {
+    // gRPC's shutdown cancels new calls from a moment before it sends the GOAWAY, and its thread may be preempted in
+    // between. A client that backs off must soon go elsewhere.
+    cut_in_a_row = status.error_code() == grpc::StatusCode::CANCELLED ? cut_in_a_row + 1 : 0;
+    if (cut_in_a_row > 0 && cut_in_a_row <= 4) {
       ++cut_off_;
+      std::this_thread::sleep_for(Milliseconds(10 << cut_in_a_row));
       return std::string();
     }
     return status.ok() ? "" : std::to_string(status.error_code()) + " " + status.error_message();
