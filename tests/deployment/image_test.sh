@@ -4,7 +4,8 @@
 set -euo pipefail
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 work=$(mktemp -d)
-trap 'buildah rm --all >/dev/null || true; umount -R "$work/storage/overlay" 2>/dev/null || true; rm -rf "$work"' EXIT
+trap '[ $? = 0 ] || tail -n 30 "$work"/n?.log || true
+  buildah rm --all >/dev/null || true; umount -R "$work/storage/overlay" 2>/dev/null || true; rm -rf "$work"' EXIT
 source "$top/tests/process/scripts/expect.sh"
 export BUILDAH_ISOLATION=chroot
 buildah() { command buildah --root "$work/storage" --runroot "$work/run" --storage-driver overlay "$@"; }
@@ -50,8 +51,13 @@ start() {  # N [COMPOSE_JSON]
 }
 # Removes the node and its volume.
 destroy() {  # N
-  local pid
-  for pid in $(ip netns pids "n$1"); do [ "$(cat "/proc/$pid/comm" 2>/dev/null)" != decreed ] || kill -KILL "$pid"; done
+  local pid killed=0
+  for pid in $(ip netns pids "n$1"); do
+    [ "$(cat "/proc/$pid/comm" 2>/dev/null)" = decreed ] || continue
+    kill -KILL "$pid"
+    killed=$((killed + 1))
+  done
+  [ "$killed" -eq 1 ] || fail "n$1 ran $killed servers instead of one"
   while [ -n "$(ip netns pids "n$1")" ]; do sleep 0.1; done
   rm -rf "$work/volume$1"
 }
@@ -59,7 +65,7 @@ await_healthy() {  # N...
   local n limit=$((SECONDS + 120))
   for n; do
     until inside "$n" "${check[@]}" >/dev/null 2>&1; do
-      [ $SECONDS -lt $limit ] || { tail "$work"/n?.log; fail "n$n is not healthy"; }
+      [ $SECONDS -lt $limit ] || fail "n$n is not healthy"
       sleep 0.3
     done
   done
