@@ -122,7 +122,13 @@ class MemberChangesOfThreeTest : public MemberChangesTest {
 };
 
 TEST_F(MemberChangesOfThreeTest, WithoutALeaderTheTimeRunsOut) {
-  const auto late = client_.AnswerTo<v1::ChangeMembersResponse>(Begin(Add(), Milliseconds(300)));
+  // The node's clock runs fast, so its response comes long before the client's own deadline.
+  Caller client(node_.loop(), node_.address(), [this] {
+    node_.Pass(Milliseconds(200));
+    node_.Turn();
+  });
+  const auto late =
+      client.AnswerTo<v1::ChangeMembersResponse>(client.Send("/decree.v1.Admin/ChangeMembers", Add(), Seconds(20)));
   EXPECT_EQ(late.status.error_code(), StatusCode::UNAVAILABLE);
 }
 
