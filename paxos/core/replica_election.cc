@@ -262,7 +262,7 @@ TransferResult Replica::CheckHeir(NodeId heir, Time now) const {
 }
 
 void Replica::FinishTransfer(Time now, Output& out) {
-  if (leadership_ && leadership_->IsTransferDue(proposer_.slots_in_flight(), now)) HandOver(now, out);
+  if (leadership_ && leadership_->IsTransferDue(configuration_, proposer_.slots_in_flight(), now)) HandOver(now, out);
 }
 
 void Replica::HandOver(Time now, Output& out) {

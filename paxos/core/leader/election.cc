@@ -16,6 +16,8 @@ Election::Election(const Options& options, Random random, Time now) : options_(o
 
 void Election::OnLeaderHeard(Time now) {
   leader_heard_ = now;
+  // The election is over, so the promise must not delay the next one if this leader steps down.
+  promise_given_ = Time::min();
   polling_ = false;
   failures_ = 0;
   Postpone(now);

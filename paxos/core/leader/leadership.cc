@@ -89,8 +89,11 @@ void Leadership::BeginTransfer(NodeId heir, Time now) {
   if (!transfer_until_.has_value()) transfer_until_ = now + options_.election_timeout_min;
 }
 
-bool Leadership::IsTransferDue(size_t slots_in_flight, Time now) const {
-  return IsTransferring() && (slots_in_flight == 0 || now >= *transfer_until_);
+bool Leadership::IsTransferDue(const Configuration& configuration, size_t slots_in_flight, Time now) const {
+  if (!IsTransferring()) return false;
+  if (now >= *transfer_until_) return true;
+  // A new leader knows no successor until a voter acknowledges its first heartbeat.
+  return slots_in_flight == 0 && (Heir(configuration, now) != kNoNode || KnowsWhoIsReachable(configuration, now));
 }
 
 NodeId Leadership::Heir(const Configuration& configuration, Time now) const {

@@ -63,8 +63,8 @@ class Leadership {
   // `heir` may be kNoNode: then the most advanced peer takes over. One that comes later only changes the heir.
   void BeginTransfer(NodeId heir, Time now);
   bool IsTransferring() const { return transfer_until_.has_value(); }
-  // True when what was in flight has ended, or has had its time.
-  bool IsTransferDue(size_t slots_in_flight, Time now) const;
+  // True when no slot is in flight and the successor is known, or the transfer has timed out.
+  bool IsTransferDue(const Configuration& configuration, size_t slots_in_flight, Time now) const;
   // The node that takes over; kNoNode if nobody is there to do it.
   NodeId Heir(const Configuration& configuration, Time now) const;
   // Who should take over because this node's disk is short of room, and those of a quorum without it are not; kNoNode

@@ -208,6 +208,35 @@ TEST(ReplicaTest, HandsLeadershipOverWithoutAnElectionTimeout) {
   EXPECT_NE(heir, leader);
 }
 
+TEST(ReplicaTest, NewLeaderDelaysTransferUntilItKnowsASuccessor) {
+  ReplicaCluster cluster(3);
+  cluster.passes = [](const Envelope& envelope) { return !std::holds_alternative<HeartbeatAck>(envelope.message); };
+  const uint32_t leader = cluster.ElectAny();
+  ASSERT_EQ(cluster.Transfer(leader, kNoNode), TransferResult::kBegun);
+  EXPECT_EQ(cluster.replica(leader).role(), Role::kLeader);
+
+  cluster.LoseNothing();
+  cluster.Pass(Options().heartbeat);
+  const NodeId successor = cluster.replica(leader).leader();
+  EXPECT_NE(successor, kNoNode);
+  EXPECT_NE(successor, NodeId(leader));
+}
+
+TEST(ReplicaTest, FollowersElectWithoutATimeoutAfterANewLeaderStepsDown) {
+  Options options;
+  options.election_timeout_min = Seconds(4);
+  options.election_timeout_max = Seconds(5);
+  ReplicaCluster cluster(3, {}, options);
+  const uint32_t leader = cluster.ElectAny();
+  cluster.Pass(options.heartbeat);
+  cluster.passes = [](const Envelope& envelope) { return !std::holds_alternative<StandNow>(envelope.message); };
+  ASSERT_EQ(cluster.Transfer(leader, kNoNode), TransferResult::kBegun);
+
+  const uint32_t successor = cluster.ElectAny(Seconds(1));
+  EXPECT_NE(successor, 0u);
+  EXPECT_NE(successor, leader);
+}
+
 TEST(ReplicaTest, AHeirNeedsNoWaiverButItsOwnPrepares) {
   ReplicaCluster cluster(3);
   const uint32_t leader = cluster.ElectAny();

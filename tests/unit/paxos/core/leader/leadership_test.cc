@@ -138,16 +138,22 @@ TEST_F(LeadershipTest, WithoutANamedHeirTheMostAdvancedOfThoseThatAreReadyTakesO
 }
 
 TEST_F(LeadershipTest, ATransferWaitsForWhatIsInFlightButNotForEver) {
-  EXPECT_FALSE(leadership_.IsTransferDue(0, kStart));
+  EXPECT_FALSE(leadership_.IsTransferDue(five_, 0, kStart));
   leadership_.BeginTransfer(NodeId(2), kStart);
-  EXPECT_TRUE(leadership_.IsTransferDue(0, kStart));
-  EXPECT_FALSE(leadership_.IsTransferDue(1, kStart));
+  EXPECT_TRUE(leadership_.IsTransferDue(five_, 0, kStart));
+  EXPECT_FALSE(leadership_.IsTransferDue(five_, 1, kStart));
   leadership_.BeginTransfer(NodeId(3), kStart + Milliseconds(100));
   const Time until = kStart + options_.election_timeout_min;
-  EXPECT_FALSE(leadership_.IsTransferDue(1, until - Milliseconds(1)));
-  EXPECT_TRUE(leadership_.IsTransferDue(1, until)) << "the second request did not put it off";
+  EXPECT_FALSE(leadership_.IsTransferDue(five_, 1, until - Milliseconds(1)));
+  EXPECT_TRUE(leadership_.IsTransferDue(five_, 1, until)) << "the second request did not put it off";
   leadership_.NextHeartbeat(B(1, 1), Slot(9), until - Milliseconds(1));
   EXPECT_EQ(leadership_.NextDeadline(), until);
+}
+
+TEST_F(LeadershipTest, TransferStopsWaitingForASuccessorOnceAllPeersAreSilent) {
+  leadership_.BeginTransfer(kNoNode, kStart);
+  EXPECT_FALSE(leadership_.IsTransferDue(five_, 0, kStart + options_.HeardFor()));
+  EXPECT_TRUE(leadership_.IsTransferDue(five_, 0, kStart + options_.HeardFor() + Milliseconds(1)));
 }
 
 }  // namespace
