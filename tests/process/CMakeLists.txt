@@ -86,7 +86,8 @@ add_executable(decree-soak
   soak/writers.cc
   support/process_cluster.cc
 )
-target_link_libraries(decree-soak PRIVATE decree::client decree::options decree_test_support decree_warnings)
+target_link_libraries(decree-soak PRIVATE decree::client decree::options decree_test_support decree_warnings
+                                          GTest::gtest)
 target_compile_options(decree-soak PRIVATE ${decree_test_options})
 add_dependencies(decree-soak decreed decree)
 add_test(NAME cluster/soak COMMAND decree-soak --minutes 1)

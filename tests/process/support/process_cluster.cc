@@ -17,6 +17,7 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
+#include <iostream>
 #include <iterator>
 #include <map>
 #include <optional>
@@ -25,6 +26,7 @@
 #include <thread>
 
 #include <glog/logging.h>
+#include <gtest/gtest.h>
 
 namespace decree::process {
 namespace {
@@ -166,6 +168,14 @@ ProcessCluster::ProcessCluster(uint32_t nodes, Arguments extra)
 
 ProcessCluster::~ProcessCluster() {
   KillAll();
+  if (testing::Test::HasFailure()) {
+    constexpr size_t kPrintedBytesMax = 6000;
+    for (uint32_t node = 1; node <= size(); ++node) {
+      const std::string log = Log(node);
+      std::cerr << "== end of the log of n" << node << "\n"
+                << log.substr(log.size() - std::min(log.size(), kPrintedBytesMax));
+    }
+  }
   // Kept if something went wrong, for whoever looks into it.
   if (std::uncaught_exceptions() == 0) std::filesystem::remove_all(directory_);
 }
