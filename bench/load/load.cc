@@ -66,7 +66,7 @@ class Load::Slot final : public Waiter {
   void Attempt() {
     ++attempts_;
     redirects_ = 0;
-    attempted_at_ = attempts_ == 1 ? due_ : load_.clock_.Now();
+    attempted_at_ = attempts_ == 1 ? due_ : load_.target_.Now();
     tries_again_ = false;
     SendFirst();
   }
@@ -85,7 +85,7 @@ class Load::Slot final : public Waiter {
       return SendFirst();
     }
     tries_again_ = !reply.status.ok() && attempts_ < load_.options_.attempts && load_.phase_ == Phase::kRun;
-    load_.OnDone(*this, reply, load_.clock_.Now());
+    load_.OnDone(*this, reply, load_.target_.Now());
   }
 
   const Workload::Request& request() const { return request_; }
@@ -150,10 +150,10 @@ Load::~Load() { AwaitIdle(); }
 
 Status Load::Preload() {
   phase_ = Phase::kPreload;
-  last_success_ = clock_.Now();
+  last_success_ = target_.Now();
   const uint64_t keys = workload_.keys_in_part();
   for (uint64_t told = 0; written_ < keys;) {
-    const Time now = clock_.Now();
+    const Time now = target_.Now();
     if (now - last_success_ > kPreloadPatience) {
       AwaitIdle();
       return absl::UnavailableError(StrCat("preload: ", written_, " of ", keys, " keys are written, and none more for ",
@@ -171,14 +171,14 @@ Status Load::Preload() {
 
 LoadResult Load::Run() {
   phase_ = Phase::kRun;
-  const Time start = clock_.Now();
+  const Time start = target_.Now();
   const Time measure_at = start + options_.warm_up;
   const Time end = measure_at + options_.duration;
   Time second_ends = start + Seconds(1);
   next_due_ = start;
   surge_at_ = measure_at + options_.surge.after;
   result_ = {};
-  for (Time now = start; now < end; now = clock_.Now()) {
+  for (Time now = start; now < end; now = target_.Now()) {
     if (!is_measuring_ && now >= measure_at) {
       CloseSecond();
       second_ends = measure_at + Seconds(1);
@@ -252,7 +252,7 @@ double Load::RateAt(Time time) const {
 
 // Until when nothing happens of itself.
 Time Load::NextEvent() const {
-  Time next = clock_.Now() + Seconds(1);
+  Time next = target_.Now() + Seconds(1);
   if (!resting_.empty()) next = std::min(next, resting_.front().first);
   if (phase_ == Phase::kRun && options_.rate > 0 && !free_.empty()) next = std::min(next, next_due_);
   return next;
@@ -313,7 +313,7 @@ void Load::CloseSecond() {
 
 void Load::AwaitIdle() {
   phase_ = Phase::kIdle;
-  while (free_.size() + resting_.size() < slots_.size()) target_.Poll(clock_.Now() + Seconds(1));
+  while (free_.size() + resting_.size() < slots_.size()) target_.Poll(target_.Now() + Seconds(1));
 }
 
 uint64_t& Load::RevisionOf(uint64_t key) {

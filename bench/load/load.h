@@ -20,7 +20,6 @@
 #include "bench/load/histogram.h"
 #include "bench/load/target.h"
 #include "bench/load/workload.h"
-#include "paxos/base/posix_clock.h"
 #include "paxos/base/random.h"
 #include "paxos/base/status.h"
 #include "paxos/base/time.h"
@@ -122,7 +121,6 @@ class Load {
   Workload& workload_;
   const LoadOptions options_;
   LoadObserver& observer_;
-  const PosixClock clock_;
   Random random_;
 
   std::vector<std::unique_ptr<Slot>> slots_;

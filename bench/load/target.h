@@ -11,6 +11,7 @@
 
 #include "bench/load/workload.h"
 #include "decree/tls_options.h"
+#include "paxos/base/posix_clock.h"
 #include "paxos/base/status.h"
 #include "paxos/base/time.h"
 
@@ -67,6 +68,8 @@ class Target {
   virtual void Start(const Request& request, Waiter& waiter) = 0;
   // Waits for replies until `until`, and takes in all there are. Returns early after any.
   virtual void Poll(Time until) = 0;
+  // The clock of `Poll` and of all measurements. Tests simulate it.
+  virtual Time Now() const { return PosixClock().Now(); }
 };
 
 // Whether requests of this kind go to the leader.

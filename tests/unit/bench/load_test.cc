@@ -1,9 +1,10 @@
 #include "bench/load/load.h"
 
+#include <algorithm>
+#include <chrono>
 #include <deque>
 #include <functional>
 #include <map>
-#include <thread>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -18,7 +19,7 @@ using ::testing::Ge;
 using ::testing::HasSubstr;
 using ::testing::Le;
 
-// A store in memory that answers after `delay`, or as `fail` says.
+// A store in memory that answers after `delay`, or as `fail` says. Its time passes only in `Poll`.
 class FakeTarget final : public Target {
  public:
   Duration delay = Milliseconds(1);
@@ -37,19 +38,21 @@ class FakeTarget final : public Target {
     reply.swapped = request.kind == Kind::kSwap && revision == request.expected_revision;
     if (reply.status.ok() && (request.kind == Kind::kPut || reply.swapped)) revision = ++revision_;
     reply.revision = revision;
-    replies_.push_back({clock_.Now() + delay, &waiter, reply});
+    replies_.push_back({now_ + delay, &waiter, reply});
     most_in_flight = std::max(most_in_flight, replies_.size());
   }
 
   void Poll(Time until) override {
     const Time next = replies_.empty() ? until : std::min(until, replies_.front().at);
-    if (next > clock_.Now()) std::this_thread::sleep_for(next - clock_.Now());
-    while (!replies_.empty() && replies_.front().at <= clock_.Now()) {
+    now_ = std::max(next, now_ + std::chrono::microseconds(1));
+    while (!replies_.empty() && replies_.front().at <= now_) {
       const Pending pending = replies_.front();
       replies_.pop_front();
       pending.waiter->OnReply(pending.reply);
     }
   }
+
+  Time Now() const override { return now_; }
 
  private:
   struct Pending {
@@ -58,7 +61,7 @@ class FakeTarget final : public Target {
     Reply reply;
   };
 
-  const PosixClock clock_;
+  Time now_ = Time() + Seconds(1);
   std::deque<Pending> replies_;
   uint64_t revision_ = 0;
 };
@@ -179,7 +182,7 @@ TEST_F(LoadTest, ASwapThatIsLostLearnsTheRevision) {
 TEST_F(LoadTest, AnOpenLoopKeepsItsRate) {
   const LoadResult result = Run("get=1", {.in_flight = 50, .rate = 2000});
   // 600 expected, standard deviation 25.
-  EXPECT_THAT(result.All().count(), AllOf(Ge(300u), Le(750u)));
+  EXPECT_THAT(result.All().count(), AllOf(Ge(500u), Le(700u)));
 }
 
 // One request at a time for 20 ms each, and a thousand a second are due: those that could not be sent
