@@ -145,6 +145,14 @@ prepare() { { ! needs_package "$1" || install_package "$1"; } && configure "$1";
 
 take_first_backup() { [ "${setting[backup-schedule]}" = off ] || step "$1" "take a first backup, unless it has one" call "$1" first_backup; }
 
+# Replaces FILE with FILE.new atomically. Keeps its mode, and follows a symbolic link.
+replace_with_new() {  # FILE
+  local target
+  target=$(realpath -m -- "$1")
+  [ ! -e "$target" ] || chmod --reference="$target" -- "$1.new"
+  mv -- "$1.new" "$target"
+}
+
 write_client_files() {
   local targets
   [ -z "$dry_run" ] || return 0
@@ -157,8 +165,8 @@ write_client_files() {
         "$state/certs/ca.crt" "$state/certs/prometheus.crt" "$state/certs/prometheus.key"
   } >"$state/prometheus.yml.new"
   # Running clients read these files, and would take an empty one for the default endpoints.
-  mv "$state/client.toml.new" "$state/client.toml"
-  mv "$state/prometheus.yml.new" "$state/prometheus.yml"
+  replace_with_new "$state/client.toml"
+  replace_with_new "$state/prometheus.yml"
 }
 
 print_summary() {

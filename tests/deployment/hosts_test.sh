@@ -72,7 +72,11 @@ interrupt_at "install decree" up
 interrupt_at "format the data" up
 expect 0 hosts up && says "is up, with 3 nodes"
 expect 0 decree put greeting hello
+mv "$inventory.state/client.toml" "$work/linked.toml"
+chmod 640 "$work/linked.toml"
+ln -s "$work/linked.toml" "$inventory.state/client.toml"
 expect 0 hosts up && never_says "install decree\|format"
+[[ -L $inventory.state/client.toml && $(stat -c %a "$work/linked.toml") = 640 ]] || fail "client.toml lost its link or mode"
 expect 0 hosts status && says leader
 expect 0 hosts logs "$(address 2)" && says "client_tls=mutual peer_tls=mutual"
 expect 0 hosts decree get greeting && says hello
