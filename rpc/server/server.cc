@@ -14,6 +14,7 @@
 #include "rpc/common/channel_arguments.h"
 #include "rpc/common/deadline.h"
 #include "rpc/peer/address_probe.h"
+#include "rpc/server/machine.h"
 
 namespace decree::rpc {
 namespace {
@@ -92,6 +93,11 @@ StatusOr<std::unique_ptr<Server>> Server::Start(const ServerOptions& options, co
   LOG(INFO) << "n" << identity.node << " limits its memory: total=" << (options.MemoryMax() >> 20)
             << "MiB key_index=" << (options.memory.key_index_bytes >> 20)
             << "MiB record_cache=" << (options.memory.record_cache_bytes >> 20) << "MiB open_files_max=" << files.store;
+  const uint64_t available_bytes = Machine::Read().memory_bytes;
+  LOG_IF(WARNING, options.MemoryMax() > available_bytes)
+      << "n" << identity.node << "'s memory limit exceeds the " << (available_bytes >> 20)
+      << " MiB of its machine or cgroup, so the kernel may kill it under load; lower --memory, --key-index or "
+         "--record-cache";
   return server;
 }
 

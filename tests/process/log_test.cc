@@ -130,6 +130,12 @@ TEST(LogTest, EveryNodeSaysOnceWhomItFollowsAndAnOrdinaryRollWarnsOfNothing) {
   EXPECT_LE(CountOf(logs, " follows n") - CountOf(logs, " follows nobody"), 2 * CountOf(logs, " leads: ") + 3) << logs;
 }
 
+TEST(LogTest, WarnsIfTheMemoryLimitExceedsTheRam) {
+  ProcessCluster cluster(1, {.init = {}, .serve = {"--memory=1TiB", "--record-cache=1TiB"}});
+  cluster.AwaitLeader();
+  EXPECT_TRUE(WaitFor([&] { return CountOf(cluster.Log(1), "n1's memory limit exceeds the ") == 1; }));
+}
+
 TEST(LogTest, VerboseLogsTellOfEachBallotAndThenOfEachMessage) {
   ProcessCluster cluster(3, {.init = {}, .serve = {"--log-verbosity=2"}, .has_proxies = false});
   const uint32_t leader = cluster.AwaitLeader();
