@@ -152,25 +152,34 @@ TEST(PipelineTest, DeadlineEndsTheRequestAndNotTheStream) {
     cluster.Signal(leader % 3 + 1, signal);
     cluster.Signal((leader + 1) % 3 + 1, signal);
   };
+  const auto client = cluster.NewClient();
+  ASSERT_TRUE(client->Put("warm", "up").ok());
   signal_followers(SIGSTOP);
+  // An idle leader proposes a whole batch at once.
   pipeline.AddPut(1, "late", "1");
   pipeline.AddPut(2, "patient", "1");
-  ASSERT_TRUE(pipeline.Send());
-  v1::PipelinedRequest& hasty = pipeline.Add(3);
-  hasty.set_time_left_us(200'000);
-  hasty.mutable_put()->set_key("hasty");
+  pipeline.AddPut(3, "hasty", "1");
+  pipeline.Last().set_time_left_us(1'500'000);
   ASSERT_TRUE(pipeline.Send());
   const v1::PipelinedResponse late = pipeline.ReadOne(3);
   EXPECT_EQ(late.error().code(), grpc::StatusCode::DEADLINE_EXCEEDED) << late.DebugString();
   EXPECT_EQ(late.error().detail().outcome(), v1::ErrorDetail::OUTCOME_UNKNOWN);
+  // This one may expire in the queue behind that slot, or get a slot of its own.
+  pipeline.AddPut(4, "queued", "1");
+  pipeline.Last().set_time_left_us(200'000);
+  ASSERT_TRUE(pipeline.Send());
+  const v1::PipelinedResponse queued = pipeline.ReadOne(4);
+  EXPECT_EQ(queued.error().code(), grpc::StatusCode::DEADLINE_EXCEEDED) << queued.DebugString();
   // A client that goes away leaves its requests behind, and they harm nobody.
   abandoned.AddPut(1, "abandoned", "1");
   ASSERT_TRUE(abandoned.Send());
   abandoned.Cancel();
   signal_followers(SIGCONT);
   EXPECT_EQ(pipeline.Read(2).size(), 2u);
-  const auto client = cluster.NewClient();
   EXPECT_TRUE(client->Get("patient")->found());
+  if (queued.error().detail().outcome() == v1::ErrorDetail::OUTCOME_NOT_EXECUTED) {
+    EXPECT_FALSE(client->Get("queued")->found());
+  }
 }
 
 TEST(PipelineTest, NodeThatStopsAnswersWhatItHasTakenAndNothingElse) {
