@@ -44,7 +44,8 @@ step() {  # HOST TEXT COMMAND...
 on_each() {  # FUNCTION HOST...
   local host job jobs=() code=0
   for host in "${@:2}"; do
-    "$1" "$host" &
+    # A job's children ignore Ctrl-C and may outlive this script, so they must not inherit its lock.
+    { exec 9>&-; "$1" "$host"; } &
     jobs+=($!)
   done
   for job in "${jobs[@]}"; do wait "$job" || code=1; done

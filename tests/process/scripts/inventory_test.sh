@@ -40,6 +40,14 @@ for save in cat 'sed s/$/\r/' 'sed 1s/^/\xef\xbb\xbf/' 'iconv -t UTF-16' 'tr \n 
 done
 [ ! -e "$work/inventory.state" ] || fail "a dry run has made a directory"
 
+# ---- A step that outlives an interrupted command does not keep the lock ----
+mkfifo "$work/hold"
+bash -c 'source "$1/deploy/hosts/remote.sh"; exec 9<"$2"; flock 9; linger() { cat "$1" & }; on_each linger "$2/hold"' - "$top" "$work"
+is_locked=''
+flock -n "$work" true || is_locked=yes
+: >"$work/hold"
+[ -z "$is_locked" ] || fail "a leftover process holds the lock"
+
 # ---- Scheduled backups ----
 backups=$work/backups
 mkdir "$backups"
