@@ -24,6 +24,7 @@ buildah inspect --type image localhost/decree >"$work/image.json"
 query() { python3 -c "import json, sys; data = json.load(open(sys.argv[1])); print(*($2), sep='\n')" "$1"; }
 mapfile -t command < <(query "$work/image.json" 'data["Docker"]["config"]["Cmd"]')
 mapfile -t check < <(query "$work/image.json" 'data["Docker"]["config"]["Healthcheck"]["Test"][1:]')
+[ "$(query "$work/image.json" 'data["Docker"]["config"]["Volumes"]')" = /var/lib/decree ] || fail "the image declares no data volume"
 
 ip netns add switch
 ip -n switch link add lab type bridge
@@ -37,6 +38,8 @@ for n in 1 2 3 4 5; do
   ip -n "n$n" link set lo up
   echo "10.86.0.$n n$n" >>"$work/hosts"
   buildah from --name "$n" localhost/decree >/dev/null
+  # If the image's VOLUME and a --volume have the same path, buildah 1.28 mounts either one at random.
+  buildah config --volume /var/lib/decree- "$n"
 done
 options=()
 inside() {  # N COMMAND...
@@ -59,6 +62,7 @@ destroy() {  # N
   done
   [ "$killed" -eq 1 ] || fail "n$1 ran $killed servers instead of one"
   while [ -n "$(ip netns pids "n$1")" ]; do sleep 0.1; done
+  [ -n "$(ls -A "$work/volume$1")" ] || fail "n$1 kept its data outside its volume"
   rm -rf "$work/volume$1"
 }
 await_healthy() {  # N...
