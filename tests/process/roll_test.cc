@@ -50,6 +50,7 @@ class Rolling {
         return status.ok() && status->uptime_ms() > 2 * status->lease_ms() &&
                status->peers_connected() == cluster.size() - 1;
       })) << cluster.Log(node);
+      cluster.AwaitLeaderOfAll();
     }
   }
 
@@ -83,7 +84,12 @@ TEST(UpgradeTest, ThereIsNoWayBackOnceItIsFinished) {
   v1::ChangeMembersRequest finish;
   finish.mutable_finish_upgrade();
   rolling.Roll(NextProgram());
-  const auto finished = rolling.observer->ChangeMembers(finish);
+  // The leader rejects it until it has a recent acknowledgement from every member.
+  StatusOr<v1::ChangeMembersResponse> finished;
+  WaitFor([&] {
+    finished = rolling.observer->ChangeMembers(finish);
+    return !absl::IsFailedPrecondition(finished.status());
+  });
   ASSERT_TRUE(finished.ok()) << finished.status();
   EXPECT_EQ(finished->level().version(), "next");
   ASSERT_TRUE(rolling.clients->AwaitProgress());
