@@ -17,7 +17,7 @@ packages=(
   libgoogle-perftools-dev libcrypt-dev libcsv-dev zlib1g-dev
   libgtest-dev libgmock-dev libbenchmark-dev
 )
-for_tests=(systemd clang-format groff-base python3-grpcio python3-protobuf procps xz-utils curl)  # systemd for systemd-analyze
+for_tests=(systemd clang-format groff-base python3-grpcio python3-protobuf python3-yaml procps xz-utils curl)  # systemd for systemd-analyze
 case ${1:-} in
   --tests) packages+=("${for_tests[@]}") ;;
   --fuzz) packages+=("${for_tests[@]}" clang libclang-rt-dev) ;;

@@ -10,6 +10,7 @@
 #   quick          unit tests, scenarios, a short simulation, fuzz corpora, compatibility, docs and process tests
 #   simulation     more simulator seeds
 #   processes      the long process tests: slow links and disks, overload, rolling restarts
+#   upgrade        a rolling upgrade from the last release, which it builds from the git history
 #   hostile        clients that flood, stall or never read
 #   soak           a cluster under load and faults for a minute
 #   front-threads  the process tests of the parts above, with four front threads instead of none
@@ -30,7 +31,7 @@ set -euo pipefail
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 build=${BUILD_DIR:-$top/build}
 
-readonly all_parts=(quick simulation processes hostile soak front-threads planted-bugs sanitizers fuzz
+readonly all_parts=(quick simulation processes upgrade hostile soak front-threads planted-bugs sanitizers fuzz
   libraries etcd monitoring packages hosts containers lint)
 readonly skipped=77  # the exit code of a part that cannot run here
 
@@ -65,6 +66,7 @@ run_part() {  # NAME [CTEST_OPTION...]
       run_part quick -L '^cluster$' "${@:2}" || quick_code=$?
       run_ctest 'long-cluster|hostile|soak' "${@:2}" && return "$quick_code"
       ;;
+    upgrade) "$top/tests/compat/rolling_upgrade.sh" ;;
     planted-bugs) "$top/tests/sim/planted_bugs.sh" "${@:2}" ;;
     libraries) "$top/tests/current_libraries.sh" "${@:2}" ;;
     etcd) "$top/tests/etcd/run.sh" "${@:2}" ;;

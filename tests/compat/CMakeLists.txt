@@ -10,6 +10,7 @@ endfunction()
 
 add_release(0.1.0 Export Flags JsonFields LegacyClientProgram LegacyConfiguration LegacyDataDirectories Protos)
 add_release(0.8.0 Backup ClientProgram Configuration DataDirectories Export Flags JsonFields Protos)
+add_release(0.11.0 Backup ClientProgram Configuration DataDirectories Export Flags Http JsonFields Protos Settings)
 
 # Version 0.1.0 installed no library, so its programs are built in the source tree.
 add_executable(legacy_client_program 0.1.0/client_program.cc)

@@ -14,7 +14,7 @@ import unittest
 from pathlib import Path
 
 import interface
-from fixture_cluster import FixtureCluster, call_kv, run, wait_for
+from fixture_cluster import PASSWORD, RECORDED_SUBNET, FixtureCluster, call_kv, run, wait_for
 
 BUILD, FIXTURES = (Path(argument).resolve() for argument in sys.argv[1:3])
 PROGRAMS = BUILD / "bin"
@@ -32,6 +32,13 @@ class ContentsTest(unittest.TestCase):
         self.assertEqual({name: actual.get(name) for name in expected}, expected)
 
     def assert_recorded_contents(self, cluster, node):
+        cluster.user = fixture("contents.json").get("user")
+        if lease := fixture("contents.json").get("lease"):
+            self.assertIn("web/leased", cluster.decree("lease", "show", lease, node=node))
+            self.assertIsNotNone(cluster.decree_json("elect", "held", "--observe", "--count=1")[0]["leader"])
+            self.assertEqual(cluster.decree("--user=alice", "get", "web/leased", node=node), "1")
+            with self.assertRaisesRegex(RuntimeError, "PERMISSION_DENIED"):
+                cluster.decree_json("--user=alice", "get", "early", node=node)
         for read in fixture("contents.json")["reads"]:
             lines = cluster.decree_json(*read["arguments"], node=node)
             self.assertEqual(len(lines), len(read["lines"]), read["arguments"])
@@ -43,7 +50,7 @@ class DataDirectories(ContentsTest):
     def test_open_with_keys_history_members_and_sessions(self):
         contents = fixture("contents.json")
         nodes = [member["node"] for member in contents["status"]["members"]]
-        with FixtureCluster(PROGRAMS, ["--compaction=off"]) as cluster:
+        with FixtureCluster(PROGRAMS, ["--compaction=off"], RECORDED_SUBNET) as cluster:
             run("tar", "-C", cluster.path, "--no-same-owner", "-xf", FIXTURES / "data.tar.xz")
             cluster.start(nodes)
             for node in nodes:
@@ -53,7 +60,9 @@ class DataDirectories(ContentsTest):
 
             # The session remembers the request, so a retry gets the first response and adds nothing.
             protos = (FIXTURES / "protos.desc").read_bytes()
-            retry = call_kv(protos, nodes[0], "Add", key=b"session/counter", **contents["session_add"])
+            login = {"service": "decree.v1.Auth", "user": cluster.user, "password": PASSWORD}
+            token = call_kv(protos, nodes[0], "Authenticate", **login).token if cluster.user else ""
+            retry = call_kv(protos, nodes[0], "Add", token=token, key=b"session/counter", **contents["session_add"])
             self.assertEqual(retry.new_number, 5)
             self.assertEqual(cluster.decree("incr", "session/counter").strip(), "6")
 
@@ -114,10 +123,9 @@ class Flags(unittest.TestCase):
         # The parser stops at the first unknown flag or surplus word, before it checks any value or runs the command.
         for command, flags in fixture("flags.json").items():
             program, *words = command.split()
-            for flag in flags or [""]:
-                arguments = [PROGRAMS / program, *words, *flag.split(), "--unknown-flag"]
-                done = subprocess.run(arguments, capture_output=True, text=True, timeout=60, check=False)
-                self.assertIn("no option --unknown-flag", done.stderr, f"{command} {flag}")
+            arguments = [PROGRAMS / program, *words, *" ".join(flags).split(), "--unknown-flag"]
+            done = subprocess.run(arguments, capture_output=True, text=True, timeout=240, check=False)
+            self.assertIn("no option --unknown-flag", done.stderr, command)
 
 
 class Protos(unittest.TestCase):
@@ -142,6 +150,20 @@ class JsonFields(unittest.TestCase):
                 self.assertEqual(current["exit_code"], released["exit_code"], current)
 
 
+class Http(unittest.TestCase):
+    def test_routes_and_metrics_remain(self):
+        released = set(fixture("http.json"))
+        paths = [fact.split()[1] for fact in released if fact.startswith("route ")]
+        with FixtureCluster(PROGRAMS, ["--election-timeout-min=4s", "--election-timeout-max=6s"]) as cluster:
+            cluster.create([1, 2, 3])
+            self.assertEqual(released - interface.http_facts(cluster, paths), set())
+
+
+class Settings(unittest.TestCase):
+    def test_chart_values_inventory_settings_and_alerts_remain(self):
+        self.assertEqual(set(fixture("settings.json")) - interface.source_facts(interface.SOURCE), set())
+
+
 class ClientProgram(unittest.TestCase):
     def test_builds_against_the_installed_library_and_runs(self):
         with tempfile.TemporaryDirectory(dir=BUILD) as name:
@@ -162,7 +184,7 @@ class LegacyDataDirectories(unittest.TestCase):
         self.contents = fixture("contents.json")
         self.leader, self.lagging = self.contents["leader"], self.contents["lagging"]
         self.protos = (FIXTURES / "protos.desc").read_bytes()
-        self.cluster = self.enterContext(FixtureCluster(PROGRAMS))
+        self.cluster = self.enterContext(FixtureCluster(PROGRAMS, subnet=RECORDED_SUBNET))
         run("tar", "-C", self.cluster.path, "--no-same-owner", "-xf", FIXTURES / "data.tar.xz")
 
     def assert_recorded_contents(self, nodes):

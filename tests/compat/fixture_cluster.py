@@ -1,4 +1,4 @@
-"""Runs decreed processes on the fixed addresses that the recorded data directories contain."""
+"""Runs decreed processes, if necessary on the fixed addresses that the recorded data directories contain."""
 
 import fcntl
 import json
@@ -12,15 +12,18 @@ import grpc
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
 
 CLUSTER_NAME = "compat"
-WAIT_SECONDS = 60
+WAIT_SECONDS = 180
+PASSWORD = "compat-password"
+RECORDED_SUBNET = "127.0.8"
+OWN_SUBNET = f"127.{1 + os.getpid() // 256 % 250}.{os.getpid() % 256}"
 
 
 def client_address(node):
-    return f"127.0.8.{node}:9701"
+    return f"{FixtureCluster.subnet}.{node}:9701"
 
 
 def peer_address(node):
-    return f"127.0.8.{node}:9702"
+    return f"{FixtureCluster.subnet}.{node}:9702"
 
 
 def member_flags(nodes):
@@ -48,16 +51,19 @@ class FixtureCluster:
     """A context manager that owns a temporary directory, the fixed addresses and the processes it starts."""
 
     health_command = "health"
+    subnet = OWN_SUBNET  # A process has one cluster at a time.
 
-    def __init__(self, programs, serve_flags=()):
+    def __init__(self, programs, serve_flags=(), subnet=OWN_SUBNET):
         self.programs = Path(programs)
         self.serve_flags = list(serve_flags)
         self.processes = {}
+        self.user = None
+        FixtureCluster.subnet = subnet
 
     def __enter__(self):
-        # Every test run on this machine needs the same addresses, so they take turns.
         self._lock = os.open("/tmp", os.O_RDONLY)
-        fcntl.flock(self._lock, fcntl.LOCK_EX)
+        if self.subnet == RECORDED_SUBNET:
+            fcntl.flock(self._lock, fcntl.LOCK_EX)
         self._directory = tempfile.TemporaryDirectory(prefix="decree-compat-")
         self.path = Path(self._directory.name)
         return self
@@ -82,7 +88,9 @@ class FixtureCluster:
 
     def decree(self, *arguments, node=None, stdin=None):
         endpoints = self.endpoints() if node is None else client_address(node)
-        return run(self.programs / "decree", "--endpoints", endpoints, "--timeout", "30", *arguments, input=stdin)
+        login = {"DECREE_USER": self.user, "DECREE_PASSWORD": PASSWORD} if self.user else {}
+        command = [self.programs / "decree", "--endpoints", endpoints, "--timeout", "50", *arguments]
+        return run(*command, input=stdin, env=os.environ | login)
 
     def decree_json(self, *arguments, node=None):
         return [json.loads(line) for line in self.decree("--json", *arguments, node=node).splitlines()]
@@ -130,7 +138,7 @@ class FixtureCluster:
         return True
 
 
-def call_kv(descriptor_set, node, method, service="decree.v1.KV", **fields):
+def call_kv(descriptor_set, node, method, service="decree.v1.KV", token="", **fields):
     """Calls a method with the messages of a descriptor set, like a client generated from it."""
     pool = descriptor_pool.DescriptorPool()
     for file in descriptor_pb2.FileDescriptorSet.FromString(descriptor_set).file:
@@ -140,4 +148,4 @@ def call_kv(descriptor_set, node, method, service="decree.v1.KV", **fields):
     request, response = factory.GetPrototype(descriptor.input_type), factory.GetPrototype(descriptor.output_type)
     with grpc.insecure_channel(client_address(node), [("grpc.enable_http_proxy", 0)]) as channel:
         call = channel.unary_unary(f"/{service}/{method}", request.SerializeToString, response.FromString)
-        return call(request(**fields), timeout=WAIT_SECONDS)
+        return call(request(**fields), timeout=WAIT_SECONDS, metadata=[("token", token)])

@@ -1,18 +1,23 @@
 """Describes what a build offers to programs: protos, flags, configuration keys and JSON fields."""
 
+import http.client
 import json
 import os
 import re
 import subprocess
 from pathlib import Path
 
-from fixture_cluster import run
+import yaml
+from fixture_cluster import client_address, run, wait_for
 from google.protobuf import descriptor_pb2
 
 SOURCE = Path(__file__).resolve().parents[2]
-PUBLIC_PROTOS = ["decree/v1/kv.proto", "decree/v1/admin.proto", "decree/v1/backup.proto"]
+PUBLIC_PROTOS = [
+    *(f"decree/v1/{name}.proto" for name in ("kv", "admin", "backup", "auth", "coordination")),
+    *(f"etcd/{name}.proto" for name in ("rpc", "admin", "auth", "election", "lock")),
+]
 # Lists whose entries come and go with the load on the machine.
-TRANSIENT_LISTS = (".slow_work[]", ".errors.")
+TRANSIENT_LISTS = (".slow_work[]", ".errors.", ".activity", ".thread_cpu_us_per_operation.", ".warnings[]")
 
 
 def compile_protos(source, output):
@@ -99,3 +104,43 @@ def run_json_command(cluster, command):
             fields |= json_fields(value, stream)
             rest = rest[end:].strip()
     return {"command": command, "exit_code": done.returncode, "fields": sorted(fields)}
+
+
+def http_get(path):
+    connection = http.client.HTTPConnection(client_address(1), timeout=120)
+    connection.request("GET", path)
+    with connection.getresponse() as response:
+        result = response.status, response.getheader("Content-Type"), response.read().decode()
+    connection.close()
+    return result
+
+
+def http_facts(cluster, paths):
+    """The status, type and JSON fields of each route, and the type and labels of each metric.
+
+    A route of the gateway responds to GET with 501, and an unknown one with 404.
+    """
+    cluster.decree("list", "--read=stale", node=1)
+    wait_for("request metrics", lambda: "Range" in http_get("/metrics")[2] and http_get("/health")[0] == 200)
+    facts = set()
+    for path in paths:
+        status, kind, body = http_get(path)
+        facts.add(f"route {path} {status} {kind}")
+        if status == 200 and kind == "application/json":
+            facts |= {fact for fact in json_fields(json.loads(body), f"json {path} ") if ".problems[]" not in fact}
+    metrics = http_get("/metrics")[2]
+    facts.update(f"metric {line}" for line in re.findall(r"^# TYPE (.*)", metrics, re.MULTILINE))
+    for name, labels in re.findall(r"^(\w+)\{(.*)\}", metrics, re.MULTILINE):
+        facts.update(f"label {name} {label}" for label in re.findall(r'(\w+)="', labels))
+    # These appear only after an error or a delay. `source_facts` has their names.
+    return {fact for fact in facts if not re.search("request_errors|slow_work", fact)}
+
+
+def source_facts(source):
+    """The chart's values, the inventory's settings, the alerts, and the names of all metrics."""
+    facts = json_fields(yaml.safe_load((source / "deploy/helm/decree/values.yaml").read_text()), "chart ")
+    script = 'source "$0"; for name in "${!setting[@]}"; do echo "inventory $name=${setting[$name]}"; done'
+    facts.update(run("bash", "-c", script, source / "deploy/hosts/inventory.sh").splitlines())
+    facts.update(re.findall(r"alert: \w+", (source / "deploy/monitoring/alerts.yml").read_text()))
+    documented = re.findall(r"`((?:decree|process)_\w+)", (source / "docs/metrics.md").read_text())
+    return facts | {f"metric {name}" for name in documented}

@@ -11,7 +11,7 @@ import sys
 from pathlib import Path
 
 import interface
-from fixture_cluster import FixtureCluster, call_kv, client_address, peer_address, run, wait_for
+from fixture_cluster import PASSWORD, RECORDED_SUBNET, FixtureCluster, call_kv, client_address, peer_address, run, wait_for
 
 PROGRAMS = ["decree", "decreed", "decree-bench", "decree-bench-report", "decree-sim"]
 SMALL_LOG = ["--segment-size=16MiB", "--tail-size=1MiB", "--checkpoint-size=1MiB", "--compaction=off"]
@@ -24,6 +24,14 @@ UNSET_OPTIONS = {
     "log-dir": '"/var/log/decree"',
     "log-verbosity": "1",
     "store-quota": '"8GiB"',
+    "listen-http": '"127.0.0.1:7201"',
+    "backup-marker": '"/var/lib/decree/last-backup"',
+    "members": '"1=127.0.0.1:7101,127.0.0.1:7001"',
+    "self": '"127.0.0.1:7101"',
+    "user": '"root"',
+    **{f"{port}-tls": '"require"' for port in ("client", "peer")},
+    **{f"{port}-{file}": f'"/etc/decree/{file}"' for port in ("client", "peer") for file in ("cert", "key", "ca")},
+    **{name: f'"/etc/decree/{name}"' for name in ("cacert", "cert", "key", "password-file", "recovery-password-file")},
 }
 
 
@@ -70,8 +78,23 @@ def write_history(cluster):
     cluster.decree("txn", stdin=b"if exists counter\nincr counter 1\nput txn/a 1\ndel many/000\nend\n")
 
 
+def write_leases_and_users(cluster):
+    """Returns the id of a lease with two keys, one of which holds a lock."""
+    lease = cluster.decree("lease", "grant", "24h").strip()
+    cluster.decree("put", "web/leased", "1", "--lease", lease)
+    cluster.decree("put", f"held/{lease}", "", "--lease", lease)
+    cluster.decree("queue", "push", "jobs", "first")
+    cluster.decree("role", "add", "web")
+    cluster.decree("role", "grant", "web", "readwrite", "--prefix", "web/")
+    for user, role in ("root", "root"), ("alice", "web"):
+        cluster.decree("user", "add", user, "--role", role, "--new-password-file=-", stdin=PASSWORD.encode())
+    cluster.decree("auth", "enable")
+    cluster.user = "root"
+    return lease
+
+
 def record_data(programs, protos, out):
-    with FixtureCluster(programs, SMALL_LOG) as cluster:
+    with FixtureCluster(programs, [*SMALL_LOG, "--password-cost=4"], RECORDED_SUBNET) as cluster:
         cluster.create([1, 2, 3])
         cluster.decree("put", "early", "only in the store, not in the trimmed log")
         trim_logs(cluster)
@@ -84,16 +107,21 @@ def record_data(programs, protos, out):
         session = call_kv(protos, 1, "OpenSession").session
         request = {"header": {"session": session, "number": 1, "first_unanswered": 1}, "amount": 5}
         call_kv(protos, 1, "Add", key=b"session/counter", **request)
+        call_kv(protos, 1, "JumpRevision", service="decree.v1.Admin", revision_min=1_000_000)
+        lease = write_leases_and_users(cluster)
         cluster.wait_for_agreement()
 
         status = cluster.decree_json("status")[0][0]
         keys = ["early", "versions", "deleted", "recreated", "counter", "list", "many/015", "txn/a"]
         middle = cluster.decree_json("history", "versions")[5]["mod_revision"]
         reads = [["list"], ["list", "--revision", str(middle)], *(["history", key] for key in keys)]
+        reads += [["user", "list"], ["role", "list"]]
         kept = ("cluster_id", "feature_level", "revision", "oldest_revision", "store_epoch", "members")
         contents = {
             "status": {name: status[name] for name in kept},
             "session_add": request,
+            "lease": lease,
+            "user": cluster.user,
             "reads": [{"arguments": read, "lines": cluster.decree("--json", *read).splitlines()} for read in reads],
         }
         write_json(out / "contents.json", contents)
@@ -123,6 +151,13 @@ def record_json_fields(programs, out):
         write_json(out / "json_fields.json", [interface.run_json_command(cluster, command) for command in commands])
 
 
+def record_http(programs, out):
+    paths = (Path(__file__).parent / "http_routes.txt").read_text().split()
+    with FixtureCluster(programs) as cluster:
+        cluster.create([1, 2, 3])
+        write_json(out / "http.json", sorted(interface.http_facts(cluster, paths)))
+
+
 def main(source, out):
     programs = source / "build" / "bin"
     out.mkdir(exist_ok=True)
@@ -131,6 +166,8 @@ def main(source, out):
     for program in PROGRAMS:
         flags.update(interface.flags_of(programs, [program]))
     write_json(out / "flags.json", flags)
+    write_json(out / "settings.json", sorted(interface.source_facts(source)))
+    record_http(programs, out)
     record_configuration(programs, out)
     record_json_fields(programs, out)
     record_data(programs, protos, out)

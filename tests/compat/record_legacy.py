@@ -11,7 +11,7 @@ from pathlib import Path
 
 import grpc
 import interface
-from fixture_cluster import FixtureCluster, call_kv, run
+from fixture_cluster import RECORDED_SUBNET, FixtureCluster, call_kv, run
 from record import write_json
 
 JSON_COMMANDS = [
@@ -86,7 +86,7 @@ def write_in_session(protos, node):
 
 
 def record_data(programs, protos, out):
-    with LegacyCluster(programs, ["--segment-mib=16"]) as cluster:
+    with LegacyCluster(programs, ["--segment-mib=16"], RECORDED_SUBNET) as cluster:
         cluster.create([1, 2, 3])
         for version in range(12):
             cluster.decree("put", "k/versions", f"v{version}")
