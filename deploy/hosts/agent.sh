@@ -123,6 +123,8 @@ agent_start() {  # start|restart BACKUP_SCHEDULE
 
 agent_stop() { [ ! -x /usr/bin/decreed ] || systemctl --quiet disable --now decree-backup.timer decreed; }
 
+agent_delete_keys() { rm -f $etc/root.key $etc/node.key; }
+
 agent_first_backup() {
   [ -e /var/lib/decree-backups/last-good ] || systemctl start decree-backup.service ||
     { journalctl -u decree-backup -n 5 -o cat >&2; exit 1; }

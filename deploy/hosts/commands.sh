@@ -241,7 +241,14 @@ join_cluster() {  # HOST [REPLACED_NODE]
 finish_change() {  # [FORMER_HOST]
   local host listed members=()
   if [[ -n ${1:-} && -n ${ssh_target[$1]:-} ]]; then
-    if [ -n "${fact[$1 error]:-}" ]; then echo "$1: unreachable; its node exits if it ever starts again"; else stop "$1"; fi
+    if [ -n "${fact[$1 error]:-}" ]; then
+      echo "$1: unreachable; its node exits if it ever starts again"
+    else
+      stop "$1"
+      [ "${setting[tls]}" = off ] || step "$1" "delete its private keys" call "$1" delete_keys || again "$1 failed"
+    fi
+    [ "${setting[tls]}" = off ] ||
+      echo "A copy of the keys of $1 still grants root's rights. If its disk leaves your control, rotate the CA: see docs/security.md."
     echo "Delete $1 from $inventory. Its data stays in /var/lib/decree."
     mapfile -t hosts < <(printf '%s\n' "${hosts[@]}" | grep -vxF -- "$1")
   fi

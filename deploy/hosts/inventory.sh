@@ -12,7 +12,8 @@ bad_line() { echo "hosts.sh: $inventory, line $line_number: $*" >&2; exit 2; }
 
 read_setting() {  # NAME VALUE
   local value=$2 allowed=''
-  [[ $value != \"*\" ]] || value=${value:1:-1}
+  [[ $value != \"*\" && $value != \'*\' ]] || value=${value:1:-1}
+  case $1=${value,,} in tls=true | tls=yes) value=on ;; tls=false | tls=no | http=false | backup-schedule=false) value=off ;; esac
   case $1 in
     cluster) [[ $value =~ ^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$ ]] || allowed='up to 63 letters, digits and ._-' ;;
     client-port | peer-port | http-port)
@@ -36,18 +37,20 @@ read_setting() {  # NAME VALUE
 is_host_name() { [[ $1 =~ ^[A-Za-z0-9][A-Za-z0-9._-]{0,252}$ || $1 =~ ^[0-9A-Fa-f]*:[0-9A-Fa-f]*:[0-9A-Fa-f:.]*$ ]]; }
 
 read_host() {  # [USER@]HOST [address=ADDRESS]
-  local address=${1#*@} name
+  local address=${1##*@} name
+  [[ ! "$*" =~ ^\[[A-Za-z_][A-Za-z0-9_-]*(:vars|:children)?\]$|\ ansible_ ]] ||
+    bad_line "this looks like an Ansible inventory; list one [USER@]HOST per line, without groups and variables"
   [[ $# -le 2 && ${2:-address=} = address=* ]] || bad_line "expected one host, as [USER@]HOST [address=ADDRESS], or NAME = VALUE"
-  [[ $1 != *@* || ${1%%@*} =~ ^[A-Za-z0-9_][A-Za-z0-9._-]*$ ]] || bad_line "\"${1%%@*}\" is not a user name"
+  [[ $1 != *@* || ${1%@*} =~ ^[A-Za-z0-9_][A-Za-z0-9._@-]*$ ]] || bad_line "\"${1%@*}\" is not a user name"
   [ $# -eq 1 ] || address=${2#address=}
-  for name in "${1#*@}" "$address"; do
+  for name in "${1##*@}" "$address"; do
     is_host_name "$name" || bad_line "\"$name\" is not a host name or an IP address; ports are settings, and ssh's belongs in ssh-config"
   done
   address=${address,,}
-  for name in "$address" "${1#*@}"; do
+  for name in "$address" "${1##*@}"; do
     [ -z "${line_of[$name]:-}" ] || bad_line "$name is already on line ${line_of[$name]}"
   done
-  line_of[$address]=$line_number line_of[${1#*@}]=$line_number
+  line_of[$address]=$line_number line_of[${1##*@}]=$line_number
   hosts+=("$address")
   ssh_target[$address]=$1
 }
@@ -86,7 +89,7 @@ read_inventory() {
 find_host() {  # NAME
   local host
   for host in "${hosts[@]}"; do
-    if [[ ${1,,} = "$host" || ${1#*@} = "${ssh_target[$host]#*@}" ]]; then echo "$host"; return; fi
+    if [[ ${1,,} = "$host" || ${1##*@} = "${ssh_target[$host]##*@}" ]]; then echo "$host"; return; fi
   done
   return 1
 }

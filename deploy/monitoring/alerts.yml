@@ -8,7 +8,7 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "A Decree node does not respond"}
       - alert: DecreeUnavailable
-        expr: max by (job) (decree_has_leader or 0 * up{job=~".*decree.*"}) == 0
+        expr: max by (namespace, job) (decree_has_leader or 0 * up{job=~".*decree.*"}) == 0
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "No node of the cluster has a leader"}
@@ -18,7 +18,7 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "A Decree node is not ready"}
       - alert: DecreeAlarm
-        expr: max by (job, kind) (decree_alarms) > 0
+        expr: max by (namespace, job, kind) (decree_alarms) > 0
         labels: {severity: critical}
         annotations: {summary: "The cluster has raised an alarm"}
       - alert: DecreeCorruption
@@ -41,11 +41,11 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "Log syncs take over 100 ms"}
       - alert: DecreeFrequentElections
-        expr: max by (job) (sum by (job, instance) (increase(decree_leader_changes_total[15m]))) > 6
+        expr: max by (namespace, job) (sum by (namespace, job, instance) (increase(decree_leader_changes_total[15m]))) > 6
         labels: {severity: warning}
         annotations: {summary: "The leader changes often"}
       - alert: DecreePeerLagging
-        expr: min by (job, peer) (decree_peer_lag_slots and decree_peer_connected == 1) > 10000
+        expr: min by (namespace, job, peer) (decree_peer_lag_slots and decree_peer_connected == 1) > 10000
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "A member is far behind"}
@@ -56,8 +56,8 @@ groups:
         annotations: {summary: "A node cannot reach another member"}
       - alert: DecreeRequestsFailing
         expr: >
-          sum by (job) (rate(decree_request_errors_total{code=~"UNAVAILABLE|DEADLINE_EXCEEDED|RESOURCE_EXHAUSTED|INTERNAL"}[5m]))
-          / sum by (job) (rate(decree_requests_total[5m])) > 0.05
+          sum by (namespace, job) (rate(decree_request_errors_total{code=~"UNAVAILABLE|DEADLINE_EXCEEDED|RESOURCE_EXHAUSTED|INTERNAL", reason!="too_stale"}[5m]))
+          / sum by (namespace, job) (rate(decree_requests_total[5m])) > 0.05
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "Over 5% of the requests fail"}
@@ -67,16 +67,18 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "A node has nearly reached its connection limit"}
       - alert: DecreeCertificateExpiring
-        expr: decree_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        expr: >
+          decree_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+          unless decree_certificate_renewal_timestamp_seconds > time()
         labels: {severity: warning}
         annotations: {summary: "A certificate expires within 30 days"}
       - alert: DecreeBackupOld
-        expr: time() - max by (job) (decree_last_backup_timestamp_seconds) > 26 * 3600
+        expr: time() - max by (namespace, job) (decree_last_backup_timestamp_seconds) > 26 * 3600
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "The last good backup is over 26 hours old"}
       - alert: DecreeVersionSkew
-        expr: count by (job) (count by (job, version) (decree_build_info)) > 1
+        expr: count by (namespace, job) (count by (namespace, job, version) (decree_build_info)) > 1
         for: 1h
         labels: {severity: warning}
         annotations: {summary: "Members run different versions"}

@@ -152,6 +152,8 @@ tests:
     input_series:
       - {series: 'decree_certificate_expiry_timestamp_seconds{job="decree-bad", instance="a"}', values: 86400x30}
       - {series: 'decree_certificate_expiry_timestamp_seconds{job="decree-good", instance="a"}', values: 8640000x30}
+      - {series: 'decree_certificate_expiry_timestamp_seconds{job="decree-short-lived", instance="a"}', values: 86400x30}
+      - {series: 'decree_certificate_renewal_timestamp_seconds{job="decree-short-lived", instance="a"}', values: 64800x30}
     alert_rule_test:
       - eval_time: 20m
         alertname: DecreeCertificateExpiring
@@ -180,3 +182,13 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: decree-bad}
             exp_annotations: {summary: "Members run different versions"}
+  - interval: 1m
+    input_series:
+      - {series: 'decree_has_leader{namespace="bad", job="decree", instance="a"}', values: 0x30}
+      - {series: 'decree_has_leader{namespace="good", job="decree", instance="b"}', values: 1x30}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: DecreeUnavailable
+        exp_alerts:
+          - exp_labels: {severity: critical, namespace: bad, job: decree}
+            exp_annotations: {summary: "No node of the cluster has a leader"}

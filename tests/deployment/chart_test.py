@@ -71,7 +71,17 @@ class Manifests(ClusterTest):
             self.assertLessEqual(selector["matchLabels"].items(), pod["metadata"]["labels"].items())
         self.assertIn(("ServiceMonitor", "prod-decree"), render("serviceMonitor.enabled=true"))
 
-    def test_a_real_api_server_accepts_them(self):
+    def test_slips_in_the_values_do_no_silent_harm(self):
+        for slip in "tls.secretname=certs", "tls.enabled=true":
+            self.assertRaises(subprocess.CalledProcessError, render, slip)
+            self.assertIn("--peer-ca", str(render(slip, "tls.secretName=certs")))
+        self.assertEqual(render("tls.enabled=false", "unknown=1"), render())
+        self.assertIn('decree:20261229"', run(TOOLS / "helm", "template", CHART, "-f-", input="image: {tag: 20261229}"))
+
+
+class Kubernetes(ClusterTest):
+    def setUp(self):
+        super().setUp()
         run("openssl", "genrsa", "-out", self.work / "accounts.key", "2048")
         (self.work / "tokens").write_text("secret,admin,1,system:masters\n")
         self.spawn("etcd", [TOOLS / "etcd", f"--data-dir={self.work}/etcd"])
@@ -80,6 +90,7 @@ class Manifests(ClusterTest):
             "cert-dir": self.work,
             "token-auth-file": self.work / "tokens",
             "bind-address": "127.0.0.1",
+            "disable-admission-plugins": "ServiceAccount",
             "advertise-address": "10.86.0.1",
             "endpoint-reconciler-type": "none",
             "service-cluster-ip-range": "10.96.0.0/24",
@@ -89,13 +100,19 @@ class Manifests(ClusterTest):
         }
         self.spawn("apiserver", [TOOLS / "kube-apiserver", *[f"--{name}={value}" for name, value in flags.items()]])
         wait_for(lambda: fetch("https://127.0.0.1:6443/readyz", ssl._create_unverified_context())[0] in (200, 401), 300)
-        kubectl = [
+        cluster = {"server": "https://127.0.0.1:6443", "insecure-skip-tls-verify": True}
+        config = {
+            "current-context": "own",
+            "contexts": [{"name": "own", "context": {"cluster": "own", "user": "admin", "namespace": "data"}}],
+            "clusters": [{"name": "own", "cluster": cluster}],
+            "users": [{"name": "admin", "user": {"token": "secret"}}],
+        }
+        (self.work / "config").write_text(yaml.safe_dump(config))
+        self.config = f"--kubeconfig={self.work}/config"
+        kubectl = self.kubectl = [
             TOOLS / "kubectl",
-            "--kubeconfig=/dev/null",
+            self.config,
             f"--cache-dir={self.work}/cache",
-            "--server=https://127.0.0.1:6443",
-            "--token=secret",
-            "--insecure-skip-tls-verify",
             "--warnings-as-errors",
         ]
         wait_for(
@@ -104,6 +121,38 @@ class Manifests(ClusterTest):
                 == 0
             )
         )
+
+    def pods(self):
+        return set(run(*self.kubectl, "get", "pods", "-o=jsonpath={.items[*].metadata.uid}").split())
+
+    def set_ready(self, *ready):
+        """Stands in for the kubelets."""
+        wait_for(lambda: len(self.pods()) == 3)
+        for pod in range(3):
+            condition = {"type": "Ready", "status": str(pod in ready), "lastTransitionTime": "2020-01-01T00:00:00Z"}
+            patch = yaml.safe_dump({"status": {"phase": "Running", "conditions": [condition]}})
+            run(*self.kubectl, "patch", "pod", f"prod-decree-{pod}", "--subresource=status", f"--patch={patch}")
+        count = ["get", "statefulset", "prod-decree", "-o=jsonpath={.status.readyReplicas}"]
+        wait_for(lambda: run(*self.kubectl, *count) == str(len(ready)))
+
+    def test_an_upgrade_restarts_no_pod_while_another_is_down(self):
+        flags = ["--controllers=statefulset", "--secure-port=0", "--leader-elect=false"]
+        self.spawn("manager", [TOOLS / "kube-controller-manager", self.config, *flags])
+        upgrade = [TOOLS / "helm", self.config, "upgrade", "--install", "prod", CHART]
+        self.assertIn("storage.class is not a value", run(*upgrade, "--set=storage.class=fast"))
+        self.set_ready(1, 2)
+        before = self.pods()
+        with self.assertRaises(subprocess.CalledProcessError) as rejected:
+            run(*upgrade, "--set=options.requests-max=5000", stderr=subprocess.STDOUT)
+        self.assertIn("only 2 of 3 pods are ready", rejected.exception.stdout)
+        self.assertNotIn("Warning", run(*upgrade, "--set=allowDegradedUpgrade=true"))
+        self.set_ready(0, 1, 2)
+        self.assertEqual(self.pods(), before)
+        run(*upgrade, "--set=options.requests-max=5000")
+        self.assertEqual(len(wait_for(lambda: before - self.pods())), 1)
+
+    def test_a_real_api_server_accepts_the_manifests(self):
+        kubectl = self.kubectl
         run(*kubectl, "label", "namespace", "data", "pod-security.kubernetes.io/warn=restricted")
         for values in [
             [],

@@ -27,6 +27,8 @@ rejoin: true
 # How long a pod may take to find its peers and replay its log.
 startupSeconds: 1800
 clusterDomain: cluster.local
+# Lets `helm upgrade` restart pods while another is not ready, which can cost the quorum. Only for repairs.
+allowDegradedUpgrade: false
 
 # More options of decreed, for example election-timeout-min: 2s.
 options: {}

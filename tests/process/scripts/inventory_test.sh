@@ -22,7 +22,9 @@ rejects 'second address=first' "already on line 3"
 rejects 'cluster = other' "already set on line 2"
 rejects 'clusters = other' "is not a setting"
 rejects 'client-port = 80' "from 1024"
-rejects 'tls = yes' "on or off"
+rejects 'tls = maybe' "on or off"
+rejects '[etcd]' Ansible
+rejects 'second ansible_host=10.0.0.2' Ansible
 rejects 'options = absent.toml' "cannot read"
 rejects 'second third' "expected one host"
 rejects 'second:7001' "not a host name"
@@ -32,6 +34,9 @@ rejects '$(false)' "not a host name"
 echo "# nothing" >"$work/inventory"
 expect 2 hosts up && says "lists no hosts"
 expect 2 hosts up now && says "wrong number"
+
+printf "cluster = 'prod'\ntls = false\nme@corp@one\n" >"$work/inventory"
+expect 1 hosts up --dry-run && says "^one: no route to me@corp@one"
 
 printf 'tls = "off"  # for now\n\n\tadmin@one address=10.0.0.1 \nfd00::2' >"$work/clean"
 for save in cat 'sed s/$/\r/' 'sed 1s/^/\xef\xbb\xbf/' 'iconv -t UTF-16' 'tr \n \r'; do

@@ -39,7 +39,10 @@ spec:
           {{- end }}
       containers:
         - name: decree
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          {{- $tag := .Values.image.tag | default .Chart.AppVersion }}
+          {{- /* Helm reads numbers as floats, and would print a large one with an exponent. */}}
+          {{- if kindIs "float64" $tag }}{{ $tag = toJson $tag }}{{ end }}
+          image: "{{ .Values.image.repository }}:{{ $tag }}"
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           command:
             - decreed
@@ -49,9 +52,9 @@ spec:
             - --members={{ include "decree.members" . }}
             - --self=$(POD_NAME).{{ include "decree.domain" . }}:7101
             - --rejoin={{ ternary "on" "off" .Values.rejoin }}
-            - --listen-client=0.0.0.0:7001
-            - --listen-peer=0.0.0.0:7101
-            - --listen-http=0.0.0.0:7201
+            - --listen-client=:7001
+            - --listen-peer=:7101
+            - --listen-http=:7201
             {{- if .Values.tls.secretName }}
             {{- range list "client" "peer" }}
             - --{{ . }}-cert=/etc/decree/tls/tls.crt
@@ -108,12 +111,16 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: data, mountPath: /var/lib/decree}
+            - {name: scratch, mountPath: /var/tmp}  # for `decree mirror`
             {{- if .Values.tls.secretName }}
             - {name: tls, mountPath: /etc/decree/tls, readOnly: true}
+            {{- end }}
       volumes:
+        - {name: scratch, emptyDir: {}}
+        {{- if .Values.tls.secretName }}
         - name: tls
           secret: {secretName: {{ .Values.tls.secretName | quote }}, defaultMode: 288}  # 0440
-            {{- end }}
+        {{- end }}
   volumeClaimTemplates:
     - metadata: {name: data}
       spec:
