@@ -148,6 +148,8 @@ int Import(Client& client, const Output& output, const ImportRequest& request) {
                 absl::OutOfRangeError(StrCat("--from-line ", request.from_line, " is beyond the end: there are ",
                                              importer.next_line() - 1, " ", importer.unit(), "s")));
   }
+  if (importer.done() == 0)
+    Warn(output, request.from_line > 1 ? "no key follows --from-line" : "the input has no keys");
   if (output.json) {
     PrintJson(std::cout, {{"imported", importer.done()}});
   } else {

@@ -51,7 +51,9 @@ StatusOr<std::string> ImportReader::PeekFirstRow() {
       if (input_.options.separator.empty()) input_.options.separator = line->text.substr(4);
       line->text.clear();
     }
-    if (!IsRemark(line->text) && !absl::StripAsciiWhitespace(line->text).empty()) row = line->text;
+    // Without a separator, this cannot be a table's row.
+    const bool is_comment = IsJsonComment(line->text) && line->text.find_first_of("\t,;") == std::string::npos;
+    if (!IsRemark(line->text) && !is_comment && !absl::StripAsciiWhitespace(line->text).empty()) row = line->text;
     bytes += line->text.size() + sizeof(TextLine);
     lines.push_back(*std::move(line));
   }
@@ -69,6 +71,9 @@ Status ImportReader::ReadAnyFormat() {
   if (is_open && options.separator.empty() && StartsJson(row)) return ReadJsonRecords(input_);
   if (options.separator.empty()) {
     ASSIGN_OR_RETURN(options.separator, DetectSeparator(row));
+    if (is_open && options.separator != "\t" && row.find('=') < row.find(options.separator))
+      input_.WarnOnce(StrCat("it looks like NAME=VALUE, but is split at \"", options.separator,
+                             "\"; --separator chooses where to split"));
     if (options.format == "csv" && options.separator == "\t" && tab == std::string::npos) options.separator = ",";
   }
   const bool is_csv = options.format == "csv" || options.separator != "\t";

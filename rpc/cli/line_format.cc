@@ -34,6 +34,14 @@ void AppendHex(char byte, std::string& text) {
 
 bool IsControl(char byte) { return static_cast<unsigned char>(byte) < 0x20 || byte == 0x7f; }
 
+// C1 controls can start a terminal's escape sequence, and bidirectional overrides and isolates reorder the line.
+bool StartsWithUnicodeControl(std::string_view text) {
+  const auto byte = [&text](size_t at) { return at < text.size() ? static_cast<unsigned char>(text[at]) : 0; };
+  if (byte(0) != 0xe2) return byte(0) == 0xc2 && byte(1) < 0xa0;
+  return (byte(1) == 0x80 && byte(2) >= 0xa8 && byte(2) <= 0xae) ||
+         (byte(1) == 0x81 && byte(2) >= 0xa6 && byte(2) <= 0xa9);
+}
+
 bool IsHex(std::string_view digits) {
   return digits.find_first_not_of("0123456789abcdefABCDEF") == std::string_view::npos;
 }
@@ -62,7 +70,7 @@ std::string Escape(std::string_view bytes) {
     if (static_cast<unsigned char>(byte) >= 0x80) {
       const std::string_view rest = bytes.substr(at);
       // Programs drop a byte order mark where a file begins.
-      const size_t length = rest.starts_with(kByteOrderMark) ? 0 : CharacterAt(rest);
+      const size_t length = rest.starts_with(kByteOrderMark) || StartsWithUnicodeControl(rest) ? 0 : CharacterAt(rest);
       if (length == 0) AppendHex(byte, text);
       text += rest.substr(0, length);
       at += std::max<size_t>(length, 1) - 1;

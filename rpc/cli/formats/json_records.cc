@@ -35,6 +35,8 @@ class JsonText final : public std::streambuf {
       StatusOr<std::optional<TextLine>> line = text_.Next();
       status_ = line.status();
       if (!line.ok() || !line->has_value()) return traits_type::eof();
+      if (line_.empty() && (IsJsonComment((*line)->text) || absl::StripAsciiWhitespace((*line)->text).empty()))
+        continue;
       line_ = std::move((*line)->text) + (*line)->end;
       next_ = 0;
     }
@@ -57,6 +59,7 @@ class JsonText final : public std::streambuf {
 struct JsonRecord {
   std::map<std::string, std::string> members;
   std::string first_name;
+  bool is_value_text = false;
 
   bool Has(const char* name) const { return members.contains(name); }
   bool HasKey() const { return Has("key") || Has("key_base64"); }
@@ -65,7 +68,7 @@ struct JsonRecord {
 
 bool IsBase64(const std::string& text) {
   std::string bytes;
-  return !text.empty() && text.size() % 4 == 0 && absl::Base64Unescape(text, &bytes);
+  return !text.empty() && absl::Base64Unescape(text, &bytes) && absl::Base64Escape(bytes) == text;
 }
 
 StatusOr<std::string> BytesOf(const JsonRecord& record, const std::string& name, bool is_encoded) {
@@ -90,7 +93,10 @@ class JsonHandler final : public nlohmann::json_sax<nlohmann::json> {
   bool number_integer(int64_t number) override { return Token(StrCat(number)); }
   bool number_unsigned(uint64_t number) override { return Token(StrCat(number)); }
   bool number_float(double /*number*/, const std::string& text) override { return Token(text); }
-  bool string(std::string& text) override { return Token(std::move(text)); }
+  bool string(std::string& text) override {
+    if (IsInRecord() && name_ == "value") record_.is_value_text = true;
+    return Token(std::move(text));
+  }
   bool binary(binary_t& /*bytes*/) override { return false; }
 
   bool key(std::string& name) override {
@@ -98,6 +104,8 @@ class JsonHandler final : public nlohmann::json_sax<nlohmann::json> {
     name_ = absl::AsciiStrToLower(name.substr(0, 32));
     if (IsInRecord() && record_.first_name.empty()) record_.first_name = name_;
     if (path_ == "{" && (name_ == "header" || name_ == "kvs" || name_ == "exported")) is_envelope_ = true;
+    if (path_ == "{" && is_envelope_ && name_ == "events")
+      input_.WarnOnce("the events of `etcdctl watch` are not imported; use `etcdctl get -w json` or `decree mirror`");
     return true;
   }
   bool start_object(size_t /*size*/) override {
@@ -149,6 +157,8 @@ class JsonHandler final : public nlohmann::json_sax<nlohmann::json> {
 
   bool Scalar(std::string text) {
     if (path_.empty() || IsInList()) return Reject("it is not an object");
+    if (IsInRecord() && name_ == "session" && !text.empty())
+      input_.WarnOnce("the key is a lock with a Consul session, but is imported without one and will not expire");
     if (path_ == "{" && name_ == "more" && text == "true")
       input_.WarnOnce("etcd had more keys than this file; run etcdctl without --limit");
     for (const char* name : {"key", "key_base64", "value", "value_base64", "create_revision", "flags", "lease"}) {
@@ -166,7 +176,8 @@ class JsonHandler final : public nlohmann::json_sax<nlohmann::json> {
       format = path_ == "{K{" ? "etcd" : "consul";
     } else if (is_versioned && record_.first_name == "key" && IsBase64(record_.Get("key"))) {
       return absl::InvalidArgumentError("the key may be base64; give --format etcd if it is, or else --format json");
-    } else if (!is_versioned && (path_ == "[{" || record_.Has("flags")) && IsBase64(record_.Get("value"))) {
+    } else if (!is_versioned && (path_ == "[{" || record_.Has("flags")) && record_.is_value_text &&
+               IsBase64(record_.Get("value"))) {
       return absl::InvalidArgumentError(
           "the value may be base64; give --format consul if it is, or else --format json");
     } else if (is_versioned || !record_.Get("value").empty()) {
@@ -219,6 +230,9 @@ Status ReadJsonRecords(ImportInput& input) {
   }
   RETURN_IF_ERROR(text.status());
   RETURN_IF_ERROR(handler.status());
+  if (input.position == 1)
+    input.WarnOnce(
+        "no object has a \"key\"; to import an object that maps keys to values, pipe it through jq 'to_entries[]'");
   if (handler.lacks_all_values()) input.sink.warn("every value is empty; was etcdctl run with --keys-only?");
   return OkStatus();
 }

@@ -50,6 +50,9 @@ struct ImportInput {
   }
 };
 
+// Such lines may precede JSON.
+inline bool IsJsonComment(const std::string& line) { return line.starts_with('#') || line.starts_with("//"); }
+
 // Each reads to the end or to the first error, whose place is `input.position`.
 Status ReadPlainRows(ImportInput& input);
 Status ReadQuotedRows(ImportInput& input);

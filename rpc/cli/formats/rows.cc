@@ -34,10 +34,18 @@ bool IsColumnName(std::string_view text, std::initializer_list<std::string_view>
   return std::ranges::find(names, name) != names.end();
 }
 
+// Such as "Parameter" or "Default value".
+bool IsCapitalized(std::string_view text) {
+  const auto is_letter = [](char byte) {
+    return absl::ascii_isalpha(byte) || byte == ' ' || !absl::ascii_isascii(byte);
+  };
+  return text.size() > 1 && absl::ascii_isupper(text.front()) && std::ranges::all_of(text, is_letter);
+}
+
 // Such as C:\new, which an export would write as C:\\new.
 bool HasWindowsPath(std::string_view text) {
   const size_t colon = text.find(":\\");
-  return colon != std::string_view::npos && colon > 0 && absl::ascii_isupper(text[colon - 1]) &&
+  return colon != std::string_view::npos && colon > 0 && absl::ascii_isalpha(text[colon - 1]) &&
          (colon == 1 || !absl::ascii_isalnum(text[colon - 2])) && !text.substr(colon).starts_with(":\\\\");
 }
 
@@ -88,6 +96,16 @@ class Table {
     if (rows_ > 1 && IsColumnName(key, {"key", "name"}) && IsColumnName(value, {"value"}))
       input_.WarnOnce(
           "it looks like a header row below a title; all are imported as keys, unless --from-line skips them");
+    if (rows_ == 1 && value.empty() && (key.find(' ') != std::string_view::npos || IsCapitalized(key)))
+      input_.WarnOnce(
+          "it looks like a title, but is imported as a key; --header skips it, and --no-header silences this warning");
+    // A header of words that are not known as column names shows by its contrast with the next row.
+    const bool is_words = IsCapitalized(key) && IsCapitalized(value);
+    if (rows_ == 1) may_have_header_ = is_words && input_.warned.empty();
+    if (rows_ == 2 && may_have_header_ && !is_words)
+      input_.WarnOnce(
+          "the row before it may be a header, but is imported as a key; --header skips it, and --no-header silences "
+          "this warning");
     if (!is_literal_ && value.starts_with(' ')) input_.WarnOnce("the space after the separator is part of the value");
   }
 
@@ -95,8 +113,9 @@ class Table {
     if (input_.options.has_header.has_value()) return *input_.options.has_header;
     const bool names_key = IsColumnName(key, {"key", "keys", "name", "path"});
     const bool names_value = IsColumnName(value, {"value", "values", "val", "data"});
-    if (!IsColumnName(key, {"key", "name"}) && !IsColumnName(value, {"value"}) && !(names_key && names_value))
-      return false;
+    const bool may_name_key =
+        IsColumnName(key, {"key", "name", "setting", "parameter", "property", "variable", "option", "field"});
+    if (!may_name_key && !IsColumnName(value, {"value"}) && !(names_key && names_value)) return false;
     const bool skips = !is_literal_ && names_key && names_value;
     input_.WarnOnce(!skips ? "it looks like a header row, but is imported as a key; --header skips it, and "
                              "--no-header silences this warning"
@@ -108,6 +127,7 @@ class Table {
   ImportInput& input_;
   const bool is_literal_;
   uint64_t rows_ = 0;
+  bool may_have_header_ = false;
 };
 
 // An export's first and last lines show whether it is complete.

@@ -88,7 +88,23 @@ TEST(ImportReaderTest, ReadsEveryFormatAsPeopleSaveIt) {
     }
   }
   ExpectClean(Gzipped("a\t1\n") + Gzipped("b\t2\n"), "a=1;b=2;");
-  for (const char* const empty : {"", "[]", R"({"header":{"revision":1}})"}) ExpectClean(empty, "");
+  ExpectClean("# a note\n// another\n[{\"key\":\"a\",\"value\":8080}]", "a=8080;");
+  ExpectClean(R"([{"key":"a","value":true}])", "a=true;");
+  ExpectClean(R"([{"key":"a","value":"New York"}])", "a=New York;");
+}
+
+TEST(ImportReaderTest, WarnsOfFilesThatMayMeanSomethingElse) {
+  for (const auto& [text, doubt] : {std::pair("a\tc:\\temp\\new\n", "Windows path"),
+                                    {"HOSTS=a,b\n", "NAME=VALUE"},
+                                    {"My settings\t\na\t1\n", "title"},
+                                    {"Thing,Contents\na,1\n", "header"},
+                                    {"[]", "no object"},
+                                    {R"({"header":{"revision":1},"a":"1"})", "no object"},
+                                    {R"({"Header":{},"Events":[]})", "etcdctl watch"},
+                                    {R"([{"Key":"a","Flags":0,"Value":"","Session":"1"}])", "Consul session"}}) {
+    EXPECT_THAT(ReadAll(text).warnings, HasSubstr(doubt));
+    EXPECT_EQ(ReadAll(text).error, "");
+  }
 }
 
 TEST(ImportReaderTest, KeepsTheBytesOfValues) {
@@ -151,7 +167,7 @@ TEST(ImportReaderTest, RejectsInputThatExpandsOrNestsWithoutBound) {
   EXPECT_THAT(ReadAll("{\"key\":\"" + std::string(10 << 20, 'k')).error, HasSubstr("more bytes than"));
   EXPECT_THAT(ReadAll("a,1" + std::string(100'000, ',')).error, HasSubstr("columns"));
   std::string bomb;
-  for (const std::string member = Gzipped(std::string(1 << 20, '\n')); bomb.size() < 1 << 20;) bomb += member;
+  for (const std::string member = Gzipped(std::string(1 << 20, ' ') + '\n'); bomb.size() < 1 << 20;) bomb += member;
   EXPECT_THAT(ReadAll(bomb).error, HasSubstr("expands"));
 }
 

@@ -64,5 +64,11 @@ TEST(LineFormatTest, AnyBytesComeBack) {
   }
 }
 
+TEST(LineFormatTest, EscapesControlsBeyondAscii) {
+  for (const char* const escaped : {R"(\xc2\x9b)", R"(\xe2\x80\xae)", R"(\xe2\x81\xa6)"})
+    EXPECT_EQ(Escape(*Unescape(escaped)), escaped);
+  EXPECT_EQ(Escape("\xc2\xa0\xe2\x80\xa6"), "\xc2\xa0\xe2\x80\xa6");
+}
+
 }  // namespace
 }  // namespace decree::rpc::cli
