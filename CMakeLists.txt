@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(decree VERSION 0.11.0 LANGUAGES CXX DESCRIPTION "A Multi-Paxos replicated key-value store")
+project(decree VERSION 0.12.0 LANGUAGES CXX DESCRIPTION "A Multi-Paxos replicated key-value store")
 
 # A project that adds this one as a subdirectory gets the client library, and keeps its own settings.
 option(DECREE_PROGRAMS "Build the server and the other programs, not only the client library" ${PROJECT_IS_TOP_LEVEL})

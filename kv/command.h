@@ -24,6 +24,10 @@ bool IsWellFormed(const v1::Command& command);
 bool DoesSomethingToKeys(const v1::Command& command);
 // Whether it grants, renews, revokes or expires leases.
 bool IsLeaseCommand(const v1::Command& command);
+// Whether it is a compaction, a revision jump or a change of users.
+inline bool IsAdministrative(const v1::Command& command) {
+  return command.has_compact() || command.has_jump() || command.has_auth();
+}
 // Whether it may add to the keys and values that there are. The others give room back, or need next to none.
 bool MayAddToKeys(const v1::Command& command);
 // A hash of the operation without its session, number and principal; never 0. Leaves the command unchanged.

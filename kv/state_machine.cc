@@ -1,5 +1,6 @@
 #include "kv/state_machine.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <glog/logging.h>
@@ -96,7 +97,8 @@ bool StateMachine::RecordsFromMemory(const v1::CommandResult& result, std::optio
 }
 
 std::shared_ptr<const View> StateMachine::view() {
-  if (view_ == nullptr) view_ = std::make_shared<const View>(state_, CurrentStore().TakeSnapshot(), newest_->cache());
+  if (view_ == nullptr)
+    view_ = std::make_shared<const View>(state_, CurrentStore().TakeSnapshot(), newest_->cache(), jumps_);
   return view_;
 }
 
@@ -246,6 +248,10 @@ std::function<void()> StateMachine::ReadLeasedKeysAhead(std::vector<uint64_t> le
   };
 }
 
+bool StateMachine::MustSurviveRestart(const paxos::SlotCommands& slot) const {
+  return std::ranges::any_of(slot.commands, ChangesRights) && !IsPlanted(PlantedBug::kRestartForgetsRights);
+}
+
 uint64_t StateMachine::ReadProgress() const { return ranges_ahead_ == nullptr ? 0 : ranges_ahead_->bytes_read(); }
 
 std::shared_ptr<StoredHeads> StateMachine::TakeRangesAhead() {
@@ -339,6 +345,8 @@ v1::CommandResult StateMachine::Execute(std::string_view bytes, const Context& c
     result.set_refusal(v1::CommandResult::REFUSAL_MALFORMED);
   } else if (auth_->is_enabled() && !Authorize(*command, context, result)) {
     RARE_CASE("a command was denied when it was applied");
+  } else if (IsAdministrative(*command) && !PassesGuard(*command, overlay, result)) {
+    // Below feature level 9, no node proposes such a command with a guard.
   } else if (command->has_auth()) {
     ChangeUsers(command->auth(), overlay, result);
   } else if (command->has_open_session()) {
@@ -421,7 +429,7 @@ void StateMachine::Compact(const v1::CompactOperation& compact, v1::CommandResul
 void StateMachine::Jump(const v1::JumpOperation& jump, Overlay& overlay, v1::CommandResult& result) {
   if (jump.revision_min() > RevisionJumps::kClockMaxUs) return result.set_refusal(v1::CommandResult::REFUSAL_LIMIT);
   if (jump.revision_min() == 0 ? jumps_.HasJumpedIn(state_.epoch) : state_.revision >= jump.revision_min()) return;
-  state_.revision = jumps_.Jump(state_.epoch, state_.revision, jump.clock_us(), jump.revision_min());
+  state_.revision = jumps_.Jump(state_.epoch, state_.revision, jump.clock_us(), jump.revision_min(), jump.is_short());
   overlay.PutMeta(Meta::kRevisionJumps, jumps_.Encode());
   result.set_changed(true);
 }

@@ -63,6 +63,8 @@ class StateMachine final : public paxos::StateMachine {
   Duration Pause() const override { return store_->PauseAfter(last_bytes_); }
   bool ReadAhead(const paxos::SlotCommands& slot, std::vector<std::function<void()>>& reads) override;
   uint64_t ReadProgress() const override;
+  // A restarted node serves stale reads without a quorum, and must not do so with rights that it has seen revoked.
+  bool MustSurviveRestart(const paxos::SlotCommands& slot) const override;
   void Apply(std::span<const paxos::SlotCommands> slots, std::vector<paxos::CommandAnswer>* answers) override;
   std::shared_ptr<const paxos::SnapshotReader> TakeSnapshot() override;
   std::unique_ptr<paxos::SnapshotWriter> ReceiveSnapshot(paxos::Slot slot, uint64_t bytes) override;

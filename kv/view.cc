@@ -47,6 +47,14 @@ Status View::CheckReadable(uint64_t revision) const {
                                                    " was compacted; the oldest that can be read is ", state_.oldest)),
                       ErrorReason::kCompacted);
   }
+  for (const RevisionJump& jump : jumps_.all()) {
+    if (revision <= jump.from || revision >= jump.to) continue;
+    return WithReason(
+        absl::OutOfRangeError(StrCat(
+            "revision ", revision, " is from before a restore or a migration, and this cluster never had it; read at ",
+            jump.to, " or later")),
+        ErrorReason::kCompacted);
+  }
   return OkStatus();
 }
 

@@ -13,6 +13,7 @@
 #include "decree/v1/kv.pb.h"
 #include "decree/v1/log.pb.h"
 #include "kv/history/range_scan.h"
+#include "kv/history/revision_jumps.h"
 #include "kv/keys/key_record.h"
 #include "kv/keys/record_cache.h"
 #include "kv/state.h"
@@ -28,8 +29,9 @@ using Records = std::vector<v1::KeyValue>;
 // Thread-safe. Must not outlive the store.
 class View {
  public:
-  View(const State& state, std::unique_ptr<const Store::Snapshot> snapshot, std::shared_ptr<RecordCache> cache)
-      : state_(state), snapshot_(std::move(snapshot)), cache_(std::move(cache)) {}
+  View(const State& state, std::unique_ptr<const Store::Snapshot> snapshot, std::shared_ptr<RecordCache> cache,
+       RevisionJumps jumps = {})
+      : state_(state), snapshot_(std::move(snapshot)), cache_(std::move(cache)), jumps_(std::move(jumps)) {}
 
   const State& state() const { return state_; }
   const std::shared_ptr<const Store::Snapshot>& snapshot() const { return snapshot_; }
@@ -55,6 +57,7 @@ class View {
   const State state_;
   const std::shared_ptr<const Store::Snapshot> snapshot_;
   const std::shared_ptr<RecordCache> cache_;
+  const RevisionJumps jumps_;
 };
 
 // The record as clients see it.

@@ -1,5 +1,6 @@
 #include "kv/backup/restored_state.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -13,21 +14,27 @@
 namespace decree::kv {
 namespace {
 
-State StateOf(const v1::BackupHead& head) {
+State StateOf(const v1::BackupHead& head, uint64_t revision_min) {
   return {.applied = paxos::Slot(head.slot()),
           .log_time = paxos::LogTime(head.log_time()),
-          .revision = head.revision(),
+          .revision = std::max(head.revision(), revision_min),
           .written_at = paxos::LogTime(head.written_at()),
           .oldest = head.oldest_revision(),
           .epoch = head.store_epoch() + 1,
           .digest = head.digest()};
 }
 
-RevisionJumps JumpsOf(const v1::BackupHead& head) {
+RevisionJumps JumpsOf(const v1::BackupHead& head, uint64_t revision_min) {
   std::vector<RevisionJump> jumps;
   for (const v1::BackupJump& jump : head.jumps()) {
     jumps.push_back({.epoch = jump.store_epoch(), .from = jump.from(), .to = jump.to(), .clock_us = jump.clock_us()});
   }
+  // This counts for the backup's epoch, so the first leader's jump still follows.
+  if (revision_min > head.revision())
+    jumps.push_back({.epoch = head.store_epoch(),
+                     .from = head.revision(),
+                     .to = revision_min,
+                     .clock_us = jumps.empty() ? 0 : jumps.back().clock_us});
   return RevisionJumps(std::move(jumps));
 }
 
@@ -44,13 +51,15 @@ KeyRecord RecordOf(const v1::BackupChange& change) {
 
 }  // namespace
 
-RestoredState::RestoredState(StoreHome& home, StateMachine& machine, const v1::BackupHead& head)
-    : state_(StateOf(head)),
-      jumps_(JumpsOf(head)),
+RestoredState::RestoredState(StoreHome& home, StateMachine& machine, const v1::BackupHead& head, uint64_t revision_min)
+    : state_(StateOf(head, revision_min)),
+      jumps_(JumpsOf(head, revision_min)),
       auth_(head.auth()),
       received_(home, machine, state_.applied, head.bytes()) {
   for (const v1::BackupLease& lease : head.leases()) {
-    leases_[lease.id()] = {.ttl_ms = lease.ttl_ms(), .deadline = paxos::LogTime(lease.deadline())};
+    // Its holder may have renewed it since the backup.
+    leases_[lease.id()].ttl_ms = lease.ttl_ms();
+    leases_[lease.id()].Renew(state_.log_time);
   }
 }
 

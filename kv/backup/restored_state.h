@@ -20,7 +20,7 @@ namespace decree::kv {
 class RestoredState {
  public:
   // `home` and `machine`, which must be empty, must outlive this object.
-  RestoredState(StoreHome& home, StateMachine& machine, const v1::BackupHead& head);
+  RestoredState(StoreHome& home, StateMachine& machine, const v1::BackupHead& head, uint64_t revision_min = 0);
 
   // The next changes. kDataLoss: no node has ever made them.
   Status Write(const v1::BackupChanges& changes);

@@ -6,16 +6,31 @@
 
 namespace decree::kv {
 
-uint64_t RevisionJumps::Jump(uint64_t epoch, uint64_t revision, uint64_t clock_us, uint64_t revision_min) {
+namespace {
+
+// A clock after the year 2054 counts as that.
+uint64_t ShortUnitsAt(uint64_t clock_us) {
+  const uint64_t since_epoch_us = clock_us - std::min(clock_us, RevisionJumps::kShortEpochUs);
+  return std::min(since_epoch_us / RevisionJumps::kShortUnitUs, RevisionJumps::kShortMax / 10 * 9);
+}
+
+}  // namespace
+
+uint64_t RevisionJumps::Jump(uint64_t epoch, uint64_t revision, uint64_t clock_us, uint64_t revision_min,
+                             bool is_short) {
   clock_us = std::min(clock_us, kClockMaxUs);
   // After an earlier jump the revision can be ahead of the clock. The time since then makes two restores of such a
   // backup differ.
-  uint64_t elapsed_us = 0;
-  if (!jumps_.empty()) {
-    clock_us = std::max(clock_us, jumps_.back().clock_us);
-    elapsed_us = clock_us - jumps_.back().clock_us;
+  const bool has_earlier = !jumps_.empty() && (!is_short || jumps_.back().clock_us != 0);
+  const uint64_t earlier_us = has_earlier ? jumps_.back().clock_us : clock_us;
+  clock_us = std::max(clock_us, earlier_us);
+  uint64_t target = std::max({clock_us, revision + kDistanceMin + (clock_us - earlier_us), revision_min});
+  if (is_short && revision < kShortMax) {
+    const uint64_t elapsed = ShortUnitsAt(clock_us) - ShortUnitsAt(earlier_us);
+    // A caller that names a minimum knows the revisions that it must exceed, and needs no clock.
+    target = std::max(revision_min != 0 ? revision_min : ShortUnitsAt(clock_us),
+                      revision + kDistanceMin / kShortUnitUs + elapsed);
   }
-  const uint64_t target = std::max({clock_us, revision + kDistanceMin + elapsed_us, revision_min});
   jumps_.push_back({.epoch = epoch, .from = revision, .to = target, .clock_us = clock_us});
   return target;
 }

@@ -21,7 +21,7 @@ struct RevisionJump {
   uint64_t epoch = 0;
   uint64_t from = 0;
   uint64_t to = 0;
-  uint64_t clock_us = 0;  // the latest wall clock time that this jump or an earlier one was given
+  uint64_t clock_us = 0;  // the latest wall clock time that this jump or an earlier one was given, or 0
 };
 
 class RevisionJumps {
@@ -31,12 +31,18 @@ class RevisionJumps {
   // The year 2112. A later clock counts as this, which keeps revisions below 2^53.
   static constexpr uint64_t kClockMaxUs = uint64_t{1} << 52;
 
+  // Lua prints 14 digits. A short jump stays below this, because it counts units of 10 µs since 2026.
+  static constexpr uint64_t kShortMax = 100'000'000'000'000;
+  static constexpr uint64_t kShortUnitUs = 10;
+  static constexpr uint64_t kShortEpochUs = 1'767'225'600'000'000;
+
   RevisionJumps() = default;
   explicit RevisionJumps(std::vector<RevisionJump> jumps) : jumps_(std::move(jumps)) {}
 
   bool HasJumpedIn(uint64_t epoch) const { return !jumps_.empty() && jumps_.back().epoch == epoch; }
   // Records a jump from `revision`, and returns the new revision.
-  uint64_t Jump(uint64_t epoch, uint64_t revision, uint64_t clock_us, uint64_t revision_min = 0);
+  // A revision of `kShortMax` or more keeps counting microseconds, to stay ahead of earlier restores that did.
+  uint64_t Jump(uint64_t epoch, uint64_t revision, uint64_t clock_us, uint64_t revision_min = 0, bool is_short = false);
   // The revision that lies `count` writes before `newest`, skipping the gaps; 0 if there are not that many.
   uint64_t CountBack(uint64_t newest, uint64_t count) const;
   // The oldest first.

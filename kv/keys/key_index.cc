@@ -20,7 +20,7 @@ constexpr uint8_t kDead = 1;
 constexpr uint8_t kUsed = 2;  // looked up since its chunk was filled
 constexpr uint8_t kLong = 4;
 
-constexpr size_t kShortRevisionBytes = 5;
+constexpr size_t kShortRevisionBytes = 6;  // enough after a restore's jump
 constexpr size_t kShortVersionBytes = 4;
 constexpr size_t kShortSizeBytes = 3;
 constexpr size_t kShortSubBytes = 1;

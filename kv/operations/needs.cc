@@ -200,6 +200,15 @@ size_t WorkOf(const v1::Command& command) {
   return command.has_delete_range() ? WorkOfRange(command.delete_range().keys_max()) : 0;
 }
 
+bool ChangesRights(std::string_view command) {
+  int operation = 0;
+  VisitFields(command, [&operation](int number, std::string_view) {
+    operation = number;
+    return number == v1::Command::kGuardFieldNumber;
+  });
+  return operation == v1::Command::kAuthFieldNumber;
+}
+
 void Needs::Add(std::string_view command) {
   VisitFields(command, [this](int number, std::string_view bytes) {
     AddField(number, bytes, *this);

@@ -18,6 +18,8 @@ inline constexpr size_t kWorkMax = 4 << 20;
 // The most work that a command can cause beyond what its own bytes pay for, as the bytes that take as long to write; no
 // more than kWorkMax. It is 0 unless the command appends, has a range, or compares a value by order.
 size_t WorkOf(const v1::Command& command);
+// Whether the command changes users, roles or rights. Does not parse all of it.
+bool ChangesRights(std::string_view command);
 // The work of deleting one key.
 inline constexpr size_t kDeletionWork = 200;
 

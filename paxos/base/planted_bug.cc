@@ -54,6 +54,9 @@ constexpr std::array kNames = {
     std::pair{PlantedBug::kRightsTrustedOnApply, "rights-trusted-on-apply"},
     std::pair{PlantedBug::kReadRightsCheckedEarly, "read-rights-checked-early"},
     std::pair{PlantedBug::kWatchKeepsRights, "watch-keeps-rights"},
+    std::pair{PlantedBug::kLateLockGrant, "late-lock-grant"},
+    std::pair{PlantedBug::kRestartForgetsRights, "restart-forgets-rights"},
+    std::pair{PlantedBug::kUnknownRightsAllow, "unknown-rights-allow"},
 };
 
 }  // namespace

@@ -55,6 +55,9 @@ enum class PlantedBug {
   kRightsTrustedOnApply,      // A write is applied although its user lost the permission while it was in flight.
   kReadRightsCheckedEarly,    // A get relies on the permissions from before it waited for freshness.
   kWatchKeepsRights,          // A watch continues after its user has lost the permission.
+  kLateLockGrant,             // A waiter gets the lock without confirming that its key still exists.
+  kRestartForgetsRights,      // A restart can go back to before a change of rights that the node has applied.
+  kUnknownRightsAllow,        // A node that has joined serves with the rights of the history that it replays.
 };
 
 #ifdef DECREE_PLANTED_BUGS

@@ -100,6 +100,8 @@ class StateMachine {
   virtual bool ReadAhead(const SlotCommands& /*slot*/, std::vector<std::function<void()>>& /*reads*/) { return true; }
   // A number that changes for as long as such a read gets on, where a single one can take long on a healthy disk.
   virtual uint64_t ReadProgress() const { return 0; }
+  // Whether a restart must never go back to a state before this slot once it is applied. That costs a sync.
+  virtual bool MustSurviveRestart(const SlotCommands& /*slot*/) const { return false; }
   // Applies slots in order, beginning with applied() + 1 and without gaps, and appends one answer for every command;
   // `answers` is null where nobody waits for them. The results depend on the state and the slots alone, not on how they
   // are grouped into calls. Bytes that are not a command of this state machine are answered with an error, the same on

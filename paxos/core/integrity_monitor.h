@@ -84,6 +84,8 @@ class IntegrityMonitor {
   void OnReported(Time now) { states_.OnReported(now); }
   // Writes the alarms and the others' directory ages to the log, if they have changed.
   void PersistChanges();
+  // Writes the notes even if they are unchanged. That takes one sync and no free space.
+  void PersistNotes() { outbox_.Persist(Notes()); }
 
  private:
   void ExitAsOldCopy();

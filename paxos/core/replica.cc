@@ -49,6 +49,7 @@ Replica::Replica(const Options& options, const Identity& self, const RecoveredSt
       election_(options, random, now),
       contact_(options, self.node),
       reads_(options),
+      lag_(options.StallTimeout()),
       started_(now),
       noticed_(recovered.chosen_index),
       applied_(recovered.applied),
@@ -119,6 +120,12 @@ void Replica::OnApplied(const StateDigest& state, Time now, Output& out) {
 
 void Replica::OnApplying(Time now) {
   if (unapplied_since_ != kTimeNever) unapplied_since_ = now;
+}
+
+void Replica::PersistChosenIndex(Slot slot, Time now, Output& out) {
+  BeginInput(now, out);
+  learner_.NoteChosenIndex(outbox_, slot);
+  EndInput(now, out);
 }
 
 void Replica::OnTrimmed(Slot trim_point) {
@@ -249,6 +256,12 @@ void Replica::BeginInput(Time now, Output& out) {
     RARE_CASE("a leader was held up for an election timeout");
     StepDown("core_stuck", now, out);
   }
+  if (IsPromiseSyncing()) election_.OnPromiseSyncing(now);
+  // Clients cannot renew their leases while the log stands still, so log time stands still too.
+  if (leadership_) {
+    const Duration waited = std::max(now - std::min(now, uncommitted_since_), DiskWait(now));
+    proposer_.PauseLogTime(std::clamp(waited - options_.election_timeout_min, Duration::zero(), silence));
+  }
 }
 
 void Replica::EndInput(Time now, Output& out) {
@@ -268,6 +281,9 @@ void Replica::EndInput(Time now, Output& out) {
   // What follows may not be for this program to understand.
   if (!integrity_.must_exit()) learner_.EmitDurable(outbox_, out);
   if (learner_.emitted() > applied_) unapplied_since_ = std::min(unapplied_since_, now);
+  uncommitted_since_ = proposer_.slots_in_flight() > 0 ? std::min(uncommitted_since_, now) : kTimeNever;
+  lag_.Update(leadership_ ? chosen_index() : std::max(chosen_index(), learner_.target()), applied_, now);
+  HurryIfSoleVoter(now);
   outbox_.Drain(now, out);
 }
 
@@ -275,6 +291,7 @@ void Replica::AdvanceChosen(Time now, Output& out) {
   learner_.Advance();
   if (noticed_ == chosen_index()) return;
   if (candidature_) election_.OnProgress(now);
+  uncommitted_since_ = kTimeNever;
   proposer_.CheckChosen(chosen_index());
   while (noticed_ < chosen_index()) {
     ++noticed_;
@@ -521,6 +538,7 @@ void Replica::OnAccepted(const Envelope& envelope, const Accepted& accepted) {
 
 void Replica::OnNack(const Envelope& envelope, const Nack& nack, Time now, Output& out) {
   NoteRound(nack.promised);
+  if (nack.is_syncing) return nack.ballot == proposer_.ballot() ? OnPromiseSyncing(now) : void();
   VLOG(1) << "n" << envelope.from << " has refused n" << self_.node << ": ballot=" << nack.ballot
           << " promised=" << nack.promised;
   if (role() == Role::kFollower || nack.ballot != proposer_.ballot()) return;

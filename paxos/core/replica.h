@@ -23,6 +23,7 @@
 #include "paxos/core/leader/leadership.h"
 #include "paxos/core/leader/quorum_contact.h"
 #include "paxos/core/leader/reads.h"
+#include "paxos/core/learner/apply_lag.h"
 #include "paxos/core/learner/learner.h"
 #include "paxos/core/learner/supply.h"
 #include "paxos/core/proposer/proposer.h"
@@ -68,6 +69,8 @@ class Replica {
   void OnApplied(const StateDigest& state, Time now, Output& out);
   // It has applied nothing more yet, but gets on.
   void OnApplying(Time now);
+  // Records that this slot is chosen, so that a restart applies it without a quorum. `Learner::held` says when.
+  void PersistChosenIndex(Slot slot, Time now, Output& out);
   // Slots up to this one are no longer in the log; the state machine holds them durably.
   void OnTrimmed(Slot trim_point);
   // What the log held of what was asked for, slot after slot; nothing if it lacks the first.
@@ -170,6 +173,9 @@ class Replica {
   bool may_serve() const { return takes_part() && has_good_state(); }
   // Whether this node is behind, and does not catch up because its disk is full.
   bool IsHeldBackByDisk() const { return !HasSpaceToFetch() && learner_.target() > chosen_index(); }
+  // Whether this node has for some seconds been unable to apply what it knows to be chosen, whatever the cause. Clients
+  // that need current data should then use another node.
+  bool IsStalled(Time now) const { return lag_.IsOverdue(now); }
   // Why it may not; one line each, with what to do about it.
   std::vector<std::string> Obstacles() const;
   const StateComparison& states() const { return integrity_.states(); }
@@ -210,6 +216,7 @@ class Replica {
   // What a node holds only while it stands for election.
   struct Candidature {
     const char* reason = "";  // for the log
+    Time since = {};
   };
   // The node that led last, for the log.
   struct Predecessor {
@@ -313,9 +320,14 @@ class Replica {
   TransferResult CheckHeir(NodeId heir, Time now) const;
   // The lease ends with it, before anybody can be told.
   void EndLeading();
-  // For an election timeout nothing could be written to the log, or nothing be applied. What comes would gather in
-  // memory, and whoever leads would keep the others waiting.
-  bool IsDiskStuck(Time now) const;
+  // For how long this node has waited for its log or its state machine without progress.
+  Duration DiskWait(Time now) const;
+  // Whatever the node accepted now would only gather in memory.
+  bool IsDiskStuck(Time now) const { return DiskWait(now) > options_.StallTimeout(); }
+  bool IsPromiseSyncing() const { return acceptor_.DurablePromise(outbox_) != acceptor_.promised(); }
+  void OnPromiseSyncing(Time now);
+  // A sole voter has no competitor to wait for.
+  void HurryIfSoleVoter(Time now);
   // Since when the disk has been busy with the oldest group that is not durable; kTimeNever if there is none. The wait
   // behind the group before does not count.
   Time WritingSince() const;
@@ -352,6 +364,7 @@ class Replica {
   Election election_;
   QuorumContact contact_;
   Reads reads_;
+  ApplyLag lag_;
   struct Holding {
     Slot held;     // see Learner::held
     Slot applied;  // its state is that after this slot
@@ -377,6 +390,8 @@ class Replica {
   Predecessor predecessor_;
   uint64_t highest_round_ = 0;  // seen anywhere
   Time last_input_;
+  Time uncommitted_since_ = kTimeNever;  // at a leader: proposed slots have waited since then, and none was chosen
+  bool has_hurried_ = false;             // since this node last led
 
   std::optional<Candidature> candidature_;  // one of these at most
   std::optional<Leadership> leadership_;

@@ -13,6 +13,9 @@
 namespace decree::paxos {
 namespace {
 
+// The candidate and then its voters write two copies of the promise each.
+constexpr int kPhase1Syncs = 4;
+
 std::string NameOf(NodeId node) { return node == kNoNode ? "none" : StrCat("n", node.value()); }
 
 }  // namespace
@@ -32,6 +35,20 @@ void Replica::StartPoll(Time now, Output& out) {
     if (member.voter) outbox_.Send(member.id, Life(), poll);
   }
   contact_.OnAsked(configuration_, now);
+}
+
+void Replica::HurryIfSoleVoter(Time now) {
+  if (has_hurried_ || leader_ != kNoNode || candidature_ || !may_serve() || !may_vote()) return;
+  if (configuration_.VoterCount() != 1 || !configuration_.IsVoter(self_.node)) return;
+  has_hurried_ = true;
+  election_.StartBy(now + acceptor_.LeaseLeftAgainst(self_.node, now));
+}
+
+// A higher ballot would need the same slow syncs again.
+void Replica::OnPromiseSyncing(Time now) {
+  if (!candidature_ || now - candidature_->since > kPhase1Syncs * options_.StallTimeout()) return;
+  election_.OnProgress(now);
+  proposer_.OnPromiseSyncing(now);
 }
 
 Ballot Replica::NextBallot() const { return {.round = HighestRound() + 1, .node = self_.node}; }
@@ -97,14 +114,14 @@ void Replica::OnStandNow(const Envelope& envelope, const StandNow& stand, Time n
 }
 
 void Replica::Stand(Ballot waived, Time now, Output& out) {
-  // A node that cannot write would lead badly: slow is worse than dead.
-  if (IsDiskStuck(now) || !HasBallotsLeft(out)) return;
+  // The new promise would wait behind the slow write, and another node may be faster.
+  if (DiskWait(now) > options_.election_timeout_min || !HasBallotsLeft(out)) return;
   const Ballot ballot = NextBallot();
   NoteRound(ballot);
   election_.StopPolling();
   election_.OnProgress(now);
   if (!waived.IsNone()) predecessor_ = {.node = waived.node, .has_stepped_down = true};
-  candidature_ = {.reason = waived.IsNone() ? WhyNewLeader() : "handed_over"};
+  candidature_ = {.reason = waived.IsNone() ? WhyNewLeader() : "handed_over", .since = now};
   VLOG(1) << "n" << self_.node << " stands: ballot=" << ballot << " reason=" << candidature_->reason;
   leader_ballot_ = ballot;
   proposer_.Start(ballot, waived, chosen_index(), now, outbox_);
@@ -120,6 +137,7 @@ void Replica::TryToLead(Time now) {
   leader_ballot_ = proposer_.ballot();
   leader_reason_ = candidature.reason;
   election_.OnLeading();
+  has_hurried_ = false;
   LOG(INFO) << "n" << self_.node << " leads: ballot=" << proposer_.ballot() << " reason=" << candidature.reason
             << " predecessor=" << NameOf(predecessor_.node) << " first_slot=" << chosen_index().Next()
             << " recovery_end=" << proposer_.recovery_end();
@@ -129,7 +147,8 @@ void Replica::TryToLead(Time now) {
 // ---- Leading ----
 
 void Replica::SendHeartbeat(Time now) {
-  const Heartbeat heartbeat = leadership_->NextHeartbeat(proposer_.ballot(), chosen_index(), now);
+  Heartbeat heartbeat = leadership_->NextHeartbeat(proposer_.ballot(), chosen_index(), now);
+  heartbeat.probes_disk = DiskWait(now) >= options_.heartbeat;
   for (const Member& member : configuration_.members) {
     outbox_.Send(member.id, Life(), heartbeat);
   }
@@ -138,9 +157,14 @@ void Replica::SendHeartbeat(Time now) {
 
 void Replica::OnHeartbeat(const Envelope& envelope, const Heartbeat& heartbeat, Time now, Output& out) {
   NoteRound(heartbeat.ballot);
+  acceptor_.SetDiskDelay(std::max(DiskWait(now), last_write_took_));
   if (!acceptor_.OnHeartbeat(envelope, heartbeat, chosen_index(), configuration_.lease, now, outbox_)) {
     return;
   }
+  // A probe can delay the next vote, so a disk is left idle for as long as its last write took.
+  const bool is_idle = WritingSince() == kTimeNever &&
+                       last_durable_at_ + std::min(last_write_took_, options_.election_timeout_max) <= now;
+  if (heartbeat.probes_disk && is_idle && envelope.from != self_.node) integrity_.PersistNotes();
   FollowLeader(envelope, heartbeat.ballot, heartbeat.chosen_index, now, out);
 }
 
@@ -212,7 +236,7 @@ void Replica::LoseLeader(Output& out) {
 
 void Replica::CheckQuorum(Time now, Output& out) {
   if (!leadership_) return;
-  if (IsDiskStuck(now)) return StepDown("disk_stuck", now, out);
+  if (leadership_->IsOutpaced(configuration_, DiskWait(now), now)) return StepDown("disk_stuck", now, out);
   if (leadership_->IsQuorumSilent(configuration_, now)) {
     RARE_CASE("a leader stepped down because its quorum was silent");
     return StepDown("quorum_silent", now, out);
@@ -237,10 +261,7 @@ bool Replica::IsLeaderSilent(Time now) const {
 
 Time Replica::WritingSince() const { return std::max(outbox_.OldestPending().value_or(kTimeNever), last_durable_at_); }
 
-bool Replica::IsDiskStuck(Time now) const {
-  const Time oldest = std::min(WritingSince(), unapplied_since_);
-  return oldest != kTimeNever && now - oldest > options_.election_timeout_min;
-}
+Duration Replica::DiskWait(Time now) const { return now - std::min({now, WritingSince(), unapplied_since_}); }
 
 // ---- Ceasing to lead ----
 

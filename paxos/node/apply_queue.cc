@@ -21,7 +21,8 @@ void ApplyQueue::Add(std::vector<ChosenEntry> entries) {
   std::move(entries.begin(), entries.end(), std::back_inserter(entries_));
 }
 
-ApplyQueue::Batch ApplyQueue::Take() {
+ApplyQueue::Batch ApplyQueue::Take(Slot recoverable) {
+  held_back_ = kNoSlot;
   if (std::exchange(was_taken_, false)) applied_at_ = clock_.Now();
   if (reads_left_ > 0) NoteProgress();
   Batch batch;
@@ -29,7 +30,8 @@ ApplyQueue::Batch ApplyQueue::Take() {
   for (size_t bytes = 0; !entries_.empty() && bytes < kBytesAtOnce;) {
     ChosenEntry& next = entries_.front();
     SlotCommands commands = CommandsOf(next.slot, *next.entry);
-    if (!IsNextReady(commands)) break;
+    if (next.slot > recoverable && state_machine_.MustSurviveRestart(commands)) held_back_ = next.slot;
+    if (held_back_ != kNoSlot || !IsNextReady(commands)) break;
     bytes += EntryBytes(*next.entry);
     batch.slots.push_back(std::move(commands));
     batch.entries.push_back(std::move(next));

@@ -37,9 +37,14 @@ class ApplyQueue {
   void Add(std::vector<ChosenEntry> entries);
   bool empty() const { return entries_.empty(); }
   // What is to be applied now, if anything: to be asked until there is nothing.
-  Batch Take();
+  // A restart would apply the slots up to `recoverable` again.
+  Batch Take(Slot recoverable = Slot::Max());
+  // The slot that the last `Take` held back until it is recoverable; kNoSlot if none.
+  Slot held_back() const { return held_back_; }
   // When to ask again, if neither anything was added nor work has ended before.
-  Time NextDeadline() const { return entries_.empty() || reads_left_ > 0 ? kTimeNever : again_at_; }
+  Time NextDeadline() const {
+    return entries_.empty() || reads_left_ > 0 || held_back_ != kNoSlot ? kTimeNever : again_at_;
+  }
   // What is to be run on other threads: to be taken until there is nothing. These may run at the same time.
   std::optional<BackgroundWork> TakeWork();
 
@@ -56,6 +61,7 @@ class ApplyQueue {
   std::deque<ChosenEntry> entries_;
   bool was_taken_ = false;  // what is being applied now, or was last
   Time applied_at_;
+  Slot held_back_;
   Time again_at_ = Time::min();
   Slot ready_;                                // what is needed up to this slot was read
   std::vector<std::function<void()>> reads_;  // that nobody has begun

@@ -12,7 +12,7 @@ namespace decree::paxos {
 void LogWorker::Do(const char* what, std::function<void(SegmentLog&)> work, std::function<void()> done) {
   CHECK(!is_out_) << "another thread has the log";
   const Time now = clock_.Now();
-  if (is_needed_here_ || !IsSlow(now)) {
+  if (is_needed_here_ || (!IsSlow(now) && brief_wait_ == nullptr)) {
     work(log_);
     NoteDuration(what, now, clock_.Now());
     return done();
@@ -34,6 +34,9 @@ void LogWorker::Do(const char* what, std::function<void(SegmentLog&)> work, std:
                  NoteDuration(what, times->first, times->second);
                  done();
                }};
+  if (IsSlow(now)) return;
+  const BackgroundWork brief = *TakeWork();
+  if (brief_wait_(brief)) brief.done();
 }
 
 void LogWorker::NoteDuration(const char* what, Time began, Time ended) {

@@ -1,10 +1,10 @@
 #pragma once
 // Who uses the log: the node's own thread, or another one, so that nobody waits for a slow disk.
 //
-// Where syncs are fast all is done at once, which saves two switches of threads a group. Even a fast disk is slow now
-// and then; once that takes more than a third of the time, all that writes or reads is handed out, until some seconds
-// after the disk is fast again. There is one piece of work at a time; what comes meanwhile gathers in the node, and
-// makes the next group larger.
+// Where syncs are fast the node waits for them, which saves an event loop iteration per group. With a `BriefWait` it
+// stops waiting when the disk stalls. Once slow work takes more than a third of the time, all of it is handed out,
+// until some seconds after the disk is fast again. There is one piece of work at a time; what comes meanwhile gathers
+// in the node, and makes the next group larger.
 //
 // For the node's thread, but for the work that is handed out.
 
@@ -43,6 +43,10 @@ class LogWorker {
   // How long the latest finished piece of work took.
   Duration last_duration() const { return last_duration_; }
 
+  // Starts the work on another thread. Returns true if it ends soon, and then does not call its `done`.
+  using BriefWait = std::function<bool(const BackgroundWork&)>;
+  // Without one, the node's own thread uses a disk that has been fast.
+  void SetBriefWait(BriefWait wait) { brief_wait_ = std::move(wait); }
   // Treats the disk as slow from now on.
   void AlwaysHandOut() { is_always_slow_ = true; }
   // While so, nothing is handed out.
@@ -59,6 +63,7 @@ class LogWorker {
   SegmentLog& log_;
   const Clock& clock_;
   SlowWork& slow_work_;
+  BriefWait brief_wait_;
   Time slow_until_ = Time::min();
   Duration last_duration_ = Duration::zero();
   bool is_needed_here_ = false;

@@ -87,17 +87,26 @@ Node::Node(const Options& options, SegmentLog& log, StateMachine& state_machine,
           [this](uint64_t attempt, const Status& written) {
             if (!written.ok() && !absl::IsResourceExhausted(written)) NoteProblem(written);
             replica_.OnSnapshotWritten(attempt, written.ok(), clock_.Now(), out_);
-          }) {}
+          }) {
+  has_applied_admission_ = !log.identity().joined.has_value();
+  NoteAdmission();
+}
+
+void Node::NoteAdmission() {
+  if (has_applied_admission_ || !state_machine_.has_state()) return;
+  const StatusOr<Configuration> applied = Configuration::Decode(state_machine_.configuration());
+  has_applied_admission_ = applied.ok() && applied->NextId() > replica_.self().node;
+}
 
 // ---- Inputs ----
 
 void Node::OnMessage(const Envelope& envelope) { replica_.OnMessage(envelope, clock_.Now(), out_); }
 
-void Node::Propose(CommandBytes command, Time deadline, OnProposalEnd done, Room needed) {
+void Node::Propose(CommandBytes command, Time deadline, OnProposalEnd done, Room needed, bool awaits_outcome) {
   const ProposalId id(next_request_++);
   switch (replica_.Propose(id, std::move(command), deadline, needed)) {
     case ProposeResult::kQueued:
-      queued_.emplace(id.value(), std::move(done));
+      queued_.emplace(id.value(), Proposed{.done = std::move(done), .awaits_outcome = awaits_outcome});
       return;
     case ProposeResult::kNotLeader:
       return done({.kind = ProposalEnd::Kind::kNotLeader, .answer = {}});
@@ -238,7 +247,9 @@ void Node::OnWritten(std::vector<RecordBatch> batches, std::optional<Group> grou
 }
 
 void Node::ApplyChosen() {
-  for (ApplyQueue::Batch batch = unapplied_.Take(); !batch.entries.empty(); batch = unapplied_.Take()) Apply(batch);
+  const auto take = [this] { return unapplied_.Take(replica_.learner().held()); };
+  for (ApplyQueue::Batch batch = take(); !batch.entries.empty(); batch = take()) Apply(batch);
+  if (unapplied_.held_back() != kNoSlot) replica_.PersistChosenIndex(unapplied_.held_back(), clock_.Now(), out_);
 }
 
 void Node::Send(std::vector<Envelope> messages) {
@@ -256,8 +267,10 @@ void Node::NotePlacements(const std::vector<Placement>& placements) {
   for (const Placement& placement : placements) {
     auto queued = queued_.extract(placement.id.value());
     CHECK(!queued.empty()) << "a placement for an unknown proposal " << placement.id;
-    proposed_[placement.slot].push_back(
-        {.ballot = placement.ballot, .index = placement.index, .done = std::move(queued.mapped())});
+    Proposed& command = proposed_[placement.slot].emplace_back(std::move(queued.mapped()));
+    command.ballot = placement.ballot;
+    command.index = placement.index;
+    may_lose_sight_ |= !command.awaits_outcome;
   }
 }
 
@@ -268,6 +281,7 @@ void Node::Apply(const ApplyQueue::Batch& batch) {
       "applying commands", [&] { state_machine_.Apply(batch.slots, proposed_.empty() ? nullptr : &answers); }));
   const Slot last = batch.entries.back().slot;
   CHECK_EQ(state_machine_.applied(), last);
+  NoteAdmission();
   replica_.OnApplied({.slot = last, .digest = state_machine_.digest()}, clock_.Now(), out_);
   Answer(batch.entries, answers);
   ServeGranted(last);
@@ -311,7 +325,8 @@ void Node::TellEnds(Output& out) {
     auto queued = queued_.extract(dropped.id.value());
     CHECK(!queued.empty()) << "an unknown proposal was dropped: " << dropped.id;
     const bool expired = dropped.reason == DroppedProposal::Reason::kDeadline;
-    queued.mapped()({.kind = expired ? ProposalEnd::Kind::kDeadline : ProposalEnd::Kind::kNotLeader, .answer = {}});
+    queued.mapped().done(
+        {.kind = expired ? ProposalEnd::Kind::kDeadline : ProposalEnd::Kind::kNotLeader, .answer = {}});
   }
   for (const ReadGrant& grant : out.reads) {
     auto reading = reading_.extract(grant.id.value());
@@ -399,6 +414,7 @@ void Node::InstallSnapshot() {
   const Slot slot = state_machine_.applied();
   CHECK_EQ(slot, snapshot.slot());
   ++counts_.snapshots_installed;
+  NoteAdmission();
   if (!IsPlanted(PlantedBug::kLogNotCutOff)) log_.log()->DropUpTo(slot);
   const StatusOr<Configuration> configuration = CurrentConfiguration(*log_.log(), state_machine_);
   CHECK(configuration.ok()) << configuration.status();
@@ -424,11 +440,12 @@ Time Node::NextDeadline() const {
   // Whoever uses the log now is an input when it ends.
   if (!unwritten_.empty() && !log_.is_out()) next = std::min(next, try_again_at_);
   next = std::min({next, unapplied_.NextDeadline(), DrawsCommandsAt()});
-  return proposed_.empty() && granted_.empty() ? next : std::min(next, LosesSightAt());
+  return std::min({next, LosesSightAt(), granted_.empty() ? kTimeNever : IsAloneFrom()});
 }
 
 Time Node::LosesSightAt() const {
-  return proposed_.empty() ? IsAloneFrom() : std::min(IsAloneFrom(), led_until_ + hand_over_max());
+  if (proposed_.empty() || (!may_lose_sight_ && !replica_.is_halted())) return kTimeNever;
+  return std::min(IsAloneFrom(), led_until_ + hand_over_max());
 }
 
 Time Node::IsAloneFrom() const { return replica_.is_halted() ? Time::min() : replica_.CutOffAt(); }
@@ -436,12 +453,18 @@ Time Node::IsAloneFrom() const { return replica_.is_halted() ? Time::min() : rep
 void Node::LoseSight() {
   const Time now = clock_.Now();
   if (replica_.role() == Role::kLeader) led_until_ = now;
-  if ((proposed_.empty() && granted_.empty()) || now < LosesSightAt()) return;
-  RARE_CASE("a former leader lost sight of what it had proposed");
-  for (const auto& [slot, commands] : std::exchange(proposed_, {})) {
-    for (const Proposed& command : commands) command.done({.kind = ProposalEnd::Kind::kUnknown, .answer = {}});
+  if (now >= LosesSightAt()) {
+    RARE_CASE("a former leader lost sight of what it had proposed");
+    may_lose_sight_ = false;
+    for (auto& [slot, commands] : std::exchange(proposed_, {})) {
+      for (Proposed& command : commands) {
+        command.awaits_outcome && !replica_.is_halted()
+            ? proposed_[slot].push_back(std::move(command))
+            : command.done({.kind = ProposalEnd::Kind::kUnknown, .answer = {}});
+      }
+    }
   }
-  if (now < IsAloneFrom()) return;
+  if (granted_.empty() || (now < IsAloneFrom() && !replica_.IsStalled(now))) return;
   for (const auto& [slot, reads] : std::exchange(granted_, {})) {
     for (const OnReadEnd& done : reads) done({.granted = false, .reason = RefusedRead::Reason::kNoLeader});
   }

@@ -91,7 +91,10 @@ class Node {
   void OnMessage(const Envelope& envelope);
   // `done` is called once, in this call or a later Turn. A command whose deadline passes before it
   // has a slot is dropped. `done` may call Propose and Read again, but not Turn. `needed`: see Replica.
-  void Propose(CommandBytes command, Time deadline, OnProposalEnd done, Room needed = Room::kForAll);
+  // If this node loses its leadership and does not soon learn the outcome, `done` gets kUnknown, unless
+  // `awaits_outcome`.
+  void Propose(CommandBytes command, Time deadline, OnProposalEnd done, Room needed = Room::kForAll,
+               bool awaits_outcome = false);
   // `done` is called once, in this call or a later Turn, as soon as the state machine is fresh
   // enough for a linearizable read.
   void Read(OnReadEnd done, ReadProof proof = ReadProof::kLeaseOrRound);
@@ -119,6 +122,7 @@ class Node {
   std::optional<BackgroundWork> TakeLogWork() { return log_.TakeWork(); }
   // By default the log is handed out only while the disk is slow.
   void AlwaysHandOutLogWork() { log_.AlwaysHandOut(); }
+  void SetBriefLogWait(LogWorker::BriefWait wait) { log_.SetBriefWait(std::move(wait)); }
   std::optional<BackgroundWork> TakeApplyWork() { return unapplied_.TakeWork(); }
   // To be called when no input is waiting: see SegmentLog::OnIdle.
   void OnIdle();
@@ -129,7 +133,9 @@ class Node {
   uint64_t log_bytes() const { return log_.bytes(); }
   // The disk has not come back from a write or read of the log for far longer than a working one takes. Until it does,
   // this node applies nothing new.
-  bool IsLogHanging() const { return log_.IsOutFor(2 * options_.election_timeout_max); }
+  bool IsLogHanging() const { return log_.IsOutFor(options_.StallTimeout()); }
+  // False while a node that has joined replays the history from before it was added.
+  bool HasAppliedAdmission() const { return has_applied_admission_; }
 
   // Does everything that has become possible. Afterwards nothing is left to do before the next
   // input or `NextDeadline`.
@@ -160,6 +166,7 @@ class Node {
     Ballot ballot;
     uint32_t index = 0;
     OnProposalEnd done;
+    bool awaits_outcome = false;
   };
 
   Node(const Options& options, SegmentLog& log, StateMachine& state_machine, Transport& transport, const Clock& clock,
@@ -197,6 +204,7 @@ class Node {
   // When what was proposed is lost sight of: also where this node leads no more, and has not learnt for long.
   Time LosesSightAt() const;
   void LoseSight();
+  void NoteAdmission();
   void NoteLeadership();
   void Publish();
 
@@ -220,8 +228,10 @@ class Node {
   Time trim_again_at_ = Time::min();
   Slot members_kept_at_;      // the replica's `configured_at` when KeepMembers last looked
   bool writes_wait_ = false;  // until what else is to be done with the log has had its turn
+  bool has_applied_admission_ = false;
+  bool may_lose_sight_ = false;  // `proposed_` may have a command that does not await its outcome
   uint64_t next_request_ = 1;
-  std::unordered_map<uint64_t, OnProposalEnd> queued_;  // by ProposalId, until it has a slot
+  std::unordered_map<uint64_t, Proposed> queued_;  // by ProposalId, until it has a slot
   std::map<Slot, std::vector<Proposed>> proposed_;
   std::unordered_map<uint64_t, OnReadEnd> reading_;  // by ReadId, until granted or refused
   std::map<Slot, std::vector<OnReadEnd>> granted_;   // until applied

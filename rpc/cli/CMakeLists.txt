@@ -3,6 +3,7 @@ add_library(decree_cli STATIC
   alarms.cc
   backup.cc
   child_process.cc
+  descendants.cc
   commands.cc
   export.cc
   export_file.cc
@@ -38,6 +39,7 @@ add_library(decree_cli STATIC
   upgrade.cc
   users.cc
   watch.cc
+  watchdog.cc
   writes.cc
 )
 target_link_libraries(decree_cli PUBLIC decree::client decree::backup_files decree::text

@@ -13,14 +13,24 @@
 #include <cerrno>
 #include <csignal>
 #include <filesystem>
+#include <iostream>
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_join.h"
 #include "paxos/base/posix_clock.h"
+#include "rpc/cli/descendants.h"
+#include "rpc/cli/interruption.h"
 #include "rpc/cli/line_format.h"
+#include "rpc/cli/watchdog.h"
 
 namespace decree::rpc::cli {
 namespace {
+
+constexpr int kPollMs = 20;
+// How long descendants may clean up after a signal, once the command itself has exited.
+constexpr Duration kCleanUpMax = Seconds(10);
+// timeout(1) sends each signal twice, and the second would interrupt the clean-up.
+constexpr Duration kSameSignalWithin = Milliseconds(100);
 
 std::vector<char*> PointersTo(std::vector<std::string>& texts) {
   std::vector<char*> pointers(texts.size() + 1);
@@ -28,65 +38,30 @@ std::vector<char*> PointersTo(std::vector<std::string>& texts) {
   return pointers;
 }
 
-// A `group` of 0 keeps ours.
-StatusOr<pid_t> Spawn(std::vector<std::string> words, const Variables& variables, pid_t group, int input) {
+std::vector<std::string> EnvironmentWith(const Variables& variables) {
   std::vector<std::string> environment;
   for (char** entry = environ; *entry != nullptr; ++entry) {
     const std::string text(*entry);
     if (!variables.contains(text.substr(0, text.find('=')))) environment.push_back(text);
   }
   for (const auto& [name, value] : variables) environment.push_back(StrCat(name, "=", value));
-  // If our parent ignores this signal, there would be no exit code to wait for.
-  std::signal(SIGCHLD, SIG_DFL);
-  posix_spawnattr_t attributes;
-  posix_spawnattr_init(&attributes);
-  posix_spawnattr_setpgroup(&attributes, group);
-  posix_spawnattr_setflags(&attributes, group != 0 ? POSIX_SPAWN_SETPGROUP : 0);
-  posix_spawn_file_actions_t actions;
-  posix_spawn_file_actions_init(&actions);
-  posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO);
-  pid_t child = 0;
-  const int error = posix_spawnp(&child, words.front().c_str(), &actions, &attributes, PointersTo(words).data(),
-                                 PointersTo(environment).data());
-  posix_spawn_file_actions_destroy(&actions);
-  posix_spawnattr_destroy(&attributes);
-  if (error != 0) return absl::ErrnoToStatus(error, StrCat("cannot run ", Escape(words.front())));
-  return child;
+  return environment;
 }
 
-// Without `input` the child gets our standard input.
-StatusOr<pid_t> SpawnWithInput(std::vector<std::string> words, const Variables& variables, pid_t group,
-                               const std::optional<std::string>& input) {
-  if (!input.has_value()) return Spawn(std::move(words), variables, group, STDIN_FILENO);
-  const int file = memfd_create("value", MFD_CLOEXEC);
-  const absl::Cleanup close_file = [file] { close(file); };
-  if (file < 0 || pwrite(file, input->data(), input->size(), 0) != std::ssize(*input))
-    return absl::ErrnoToStatus(errno, "cannot pass the value");
-  return Spawn(std::move(words), variables, group, file);
+// If the watchdog was killed, returns `otherwise`.
+int ReceiveNumber(int socket, int otherwise) {
+  int number = otherwise;
+  while (read(socket, &number, sizeof(number)) < 0 && errno == EINTR) continue;
+  return number;
 }
 
-int ExitCodeOf(int status) { return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status); }
-
-int WaitForExit(pid_t child) {
-  int status = 0;
-  while (waitpid(child, &status, 0) < 0 && errno == EINTR) continue;
-  return ExitCodeOf(status);
-}
-
-// Runs after a fork of a threaded process, so it makes only async-signal-safe calls.
-[[noreturn]] void RunWatchdog(int socket, Time deadline) {
-  sigset_t all;
-  sigfillset(&all);
-  sigprocmask(SIG_BLOCK, &all, nullptr);
-  if (setpgid(0, 0) != 0) _exit(1);
-  for (int64_t left_ms = 0; left_ms >= 0; left_ms = ToMilliseconds(deadline - PosixClock().Now())) {
-    pollfd wait{.fd = socket, .events = POLLIN};
-    if (poll(&wait, 1, static_cast<int>(std::min<int64_t>(left_ms + 1, 100))) > 0 &&
-        read(socket, &deadline, sizeof(deadline)) <= 0)
-      break;
+// Appends what the pipe holds. Returns false if that fills `text`.
+bool DrainPipe(int pipe, std::string& text, size_t bytes_max) {
+  std::array<char, 64 << 10> piece{};
+  for (ssize_t bytes = 0; text.size() < bytes_max && (bytes = read(pipe, piece.data(), piece.size())) > 0;) {
+    text.append(piece.data(), std::min<size_t>(bytes, bytes_max - text.size()));
   }
-  kill(0, SIGKILL);
-  _exit(1);
+  return text.size() < bytes_max;
 }
 
 }  // namespace
@@ -105,65 +80,144 @@ Variables WithConnectionOf(const Client& client, Variables variables) {
   return variables;
 }
 
-StatusOr<int> RunShell(const std::string& command, const Variables& variables, const std::string& input) {
-  ASSIGN_OR_RETURN(const pid_t child, SpawnWithInput({"/bin/sh", "-c", command}, variables, 0, input));
-  return WaitForExit(child);
+StatusOr<int> RunShell(const std::string& command, const Variables& variables, const std::string& input,
+                       std::string* output, size_t output_bytes_max) {
+  std::array<int, 2> pipe{};
+  if (pipe2(pipe.data(), O_CLOEXEC) != 0) return absl::ErrnoToStatus(errno, "cannot create a pipe");
+  fcntl(pipe[0], F_SETFL, O_NONBLOCK);
+  CatchSignals();
+  const absl::Cleanup finish = [&pipe] {
+    close(pipe[0]);
+    RestoreSignals();
+    if (InterruptedBy() != 0) ExitBySignal(InterruptedBy());
+  };
+  GuardedProcess process;
+  const Status started = process.Start({"/bin/sh", "-c", command}, variables, input, kTimeNever,
+                                       output != nullptr ? pipe[1] : STDOUT_FILENO);
+  close(pipe[1]);
+  RETURN_IF_ERROR(started);
+  std::optional<int> code;
+  // A background process of the command may still be writing.
+  for (bool has_output = false; !code.has_value() || (has_output && process.survivors().empty());) {
+    code = process.Poll();
+    if (output == nullptr) continue;
+    pollfd readable{.fd = pipe[0], .events = POLLIN};
+    poll(&readable, 1, kPollMs);
+    has_output = (readable.revents & POLLHUP) == 0;
+    if (!DrainPipe(pipe[0], *output, output_bytes_max)) process.Signal(SIGKILL);
+  }
+  if (!process.survivors().empty()) std::cerr << "decree: " << process.survivors() << '\n';
+  process.Detach();
+  return *code;
 }
 
-Status GuardedProcess::Start(const std::vector<std::string>& words, const Variables& variables,
-                             const std::optional<std::string>& input, Time deadline) {
+Status GuardedProcess::Start(std::vector<std::string> words, const Variables& variables,
+                             const std::optional<std::string>& input, Time deadline, int output) {
   std::array<int, 2> ends{};
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0)
     return absl::ErrnoToStatus(errno, "cannot create a socket");
   socket_ = ends[0];
-  const absl::Cleanup close_other = [&ends] { close(ends[1]); };
+  const int value = input.has_value() ? memfd_create("value", MFD_CLOEXEC) : -1;
+  posix_spawn_file_actions_t files;
+  posix_spawn_file_actions_init(&files);
+  posix_spawnattr_t attributes;
+  posix_spawnattr_init(&attributes);
+  absl::Cleanup release = [&] {
+    posix_spawn_file_actions_destroy(&files);
+    posix_spawnattr_destroy(&attributes);
+    close(value);
+    close(ends[1]);
+  };
+  if (input.has_value() && pwrite(value, input->data(), input->size(), 0) != std::ssize(*input))
+    return absl::ErrnoToStatus(errno, "cannot pass the value");
+  if (input.has_value()) posix_spawn_file_actions_adddup2(&files, value, STDIN_FILENO);
+  if (output != STDOUT_FILENO) posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
+  std::vector<std::string> environment = EnvironmentWith(variables);
+  const std::vector<char*> word_list = PointersTo(words);
+  const std::vector<char*> environment_list = PointersTo(environment);
+  // If our parent ignores this signal, there would be no exit code to wait for.
+  std::signal(SIGCHLD, SIG_DFL);
+  sigset_t all;
+  sigset_t usual;
+  sigfillset(&all);
+  pthread_sigmask(SIG_BLOCK, &all, &usual);
+  posix_spawnattr_setsigmask(&attributes, &usual);
+  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
   watchdog_ = fork();
-  if (watchdog_ < 0) return absl::ErrnoToStatus(errno, "cannot start the watchdog process");
   if (watchdog_ == 0) {
     close(socket_);
-    RunWatchdog(ends[1], deadline);
+    RunWatchdog(ends[1], {word_list.data(), environment_list.data(), &files, &attributes, output}, deadline);
   }
-  setpgid(watchdog_, watchdog_);
-  ASSIGN_OR_RETURN(command_, SpawnWithInput(words, variables, watchdog_, input));
-  return OkStatus();
+  pthread_sigmask(SIG_SETMASK, &usual, nullptr);
+  if (watchdog_ < 0) return absl::ErrnoToStatus(errno, "cannot start the watchdog process");
+  std::move(release).Invoke();
+  return absl::ErrnoToStatus(ReceiveNumber(socket_, 0), StrCat("cannot run ", Escape(words.front())));
 }
 
 GuardedProcess::~GuardedProcess() {
   if (has_terminal_) GiveTerminalTo(getpgrp());
-  Signal(SIGKILL);
-  for (const pid_t child : {command_, watchdog_}) {
-    if (child > 0) WaitForExit(child);
+  if (watchdog_ > 0) {
+    kill(is_detached_ ? watchdog_ : -watchdog_, SIGKILL);
+    while (waitpid(watchdog_, nullptr, 0) < 0 && errno == EINTR) continue;
   }
   close(socket_);
 }
 
-void GuardedProcess::SetDeadline(Time deadline) const {
+void GuardedProcess::SetDeadline(Time deadline) {
+  // A command that runs as another user cannot be killed, and is not waited for.
+  if (deadline <= PosixClock().Now() && last_signal_ != 0 && !exit_code_.has_value()) OnStatus(SIGKILL);
   send(socket_, &deadline, sizeof(deadline), MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
-void GuardedProcess::Signal(int signal) const {
-  if (watchdog_ > 0) kill(-watchdog_, signal);
+void GuardedProcess::Signal(int signal) {
+  const Time now = PosixClock().Now();
+  if (std::exchange(last_signal_, signal) == signal && now - signalled_at_ < kSameSignalWithin) return;
+  signalled_at_ = now;
+  // Listed first, so that the processes which a clean-up starts are spared.
+  std::vector<pid_t> outside_group;
+  VisitDescendants(watchdog_, [&](pid_t pid, std::string_view) {
+    if (getpgid(pid) != watchdog_) outside_group.push_back(pid);
+  });
+  for (const pid_t pid : outside_group) kill(pid, signal);
+  kill(-watchdog_, signal);
 }
 
 std::optional<int> GuardedProcess::Poll() {
-  int status = 0;
-  if (command_ == 0 || waitpid(command_, &status, WNOHANG | WUNTRACED) <= 0) return std::nullopt;
+  while (const int signal = TakeSignal()) Signal(signal);
+  if (!exit_code_.has_value() || last_signal_ != 0) {
+    pollfd status{.fd = exit_code_.has_value() ? -1 : socket_, .events = POLLIN};
+    if (poll(&status, 1, kPollMs) > 0) OnStatus(ReceiveNumber(socket_, SIGKILL));
+  }
+  if (!exit_code_.has_value() || last_signal_ == 0) return exit_code_;
+  if (PosixClock().Now() < exited_at_ + kCleanUpMax && SignalDescendants(watchdog_, 0) > 0) return std::nullopt;
+  KillDescendants(watchdog_);
+  survivors_.clear();
+  VisitDescendants(watchdog_, [this](pid_t pid, std::string_view name) {
+    survivors_ += StrCat(survivors_.empty() ? "these processes of the command could not be stopped: " : ", ", pid, " (",
+                         Escape(name), ")");
+  });
+  return exit_code_;
+}
+
+void GuardedProcess::OnStatus(int status) {
   if (!WIFSTOPPED(status)) {
-    command_ = 0;
-    return ExitCodeOf(status);
-  }
-  // The command wants the terminal, or was suspended there, where no shell could resume it.
-  if (WSTOPSIG(status) != SIGSTOP) {
+    exit_code_ = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+    exited_at_ = PosixClock().Now();
+    // Ctrl-C reaches only the command once that has the terminal.
+    if (has_terminal_ && last_signal_ == 0 && exit_code_ == 128 + SIGINT) Signal(SIGINT);
+  } else if (WSTOPSIG(status) != SIGSTOP) {
+    // The command wants the terminal, or was suspended there, where no shell could resume it.
     GiveTerminalTo(watchdog_);
-    Signal(SIGCONT);
+    kill(-watchdog_, SIGCONT);
   }
-  return std::nullopt;
 }
 
 void GuardedProcess::GiveTerminalTo(pid_t group) {
   const int terminal = open("/dev/tty", O_RDWR | O_CLOEXEC);
-  std::signal(SIGTTOU, SIG_IGN);
+  const auto usual = std::signal(SIGTTOU, SIG_IGN);
   if (has_terminal_ || tcgetpgrp(terminal) == getpgrp()) has_terminal_ = tcsetpgrp(terminal, group) == 0;
+  // Until the terminal is back, this process writes to it from the background. Later commands must not inherit that.
+  if (!has_terminal_ || group != watchdog_) std::signal(SIGTTOU, has_terminal_ ? SIG_DFL : usual);
   close(terminal);
 }
 

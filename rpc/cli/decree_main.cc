@@ -157,6 +157,6 @@ int main(int argc, char** argv) {
   const int code = decree::rpc::FinishOutput("decree", decree::rpc::cli::Main(argc, argv));
   // A shell that runs us in a loop ends the loop only if it sees the signal itself.
   const int signal = decree::rpc::cli::InterruptedBy();
-  if (signal != 0 && code == decree::rpc::cli::kInterrupted + signal) ::raise(signal);
+  if (signal != 0 && code == decree::rpc::cli::kInterrupted + signal) decree::rpc::cli::ExitBySignal(signal);
   return code;
 }

@@ -95,17 +95,22 @@ int RunUnderLock(const Output& output, const LockJob& job, Lease& lease, const H
     Fail(output, started);
     return absl::IsNotFound(started) ? 127 : 126;  // as in a shell
   }
-  bool is_forwarded = false;
-  for (std::string why;; std::this_thread::sleep_for(kCheckLockEvery)) {
-    const std::optional<int> code = process.Poll();
-    if (why.empty() && !(why = monitor.WhyLost()).empty()) process.Signal(SIGTERM);
-    if (code.has_value())
-      return why.empty() ? *code
-                         : Fail(output, absl::AbortedError(StrCat("the ", holding.what,
-                                                                  " is lost, and the command was stopped: ", why)));
+  std::string why;
+  std::optional<int> code;
+  while (!code.has_value()) {
+    code = process.Poll();
+    if (why.empty() && !(why = monitor.WhyLost()).empty()) {
+      process.Signal(SIGTERM);
+      code.reset();
+    }
     process.SetDeadline(monitor.Deadline());
-    if (InterruptedBy() != 0 && !std::exchange(is_forwarded, true)) process.Signal(InterruptedBy());
   }
+  const std::string& survivors = process.survivors();
+  if (why.empty() && !survivors.empty()) Warn(output, survivors);
+  if (why.empty()) return *code;
+  return Fail(output, absl::AbortedError(StrCat("the ", holding.what, " is lost",
+                                                survivors.empty() ? ", and the command was stopped: " + why
+                                                                  : StrCat(": ", why, "; ", survivors))));
 }
 
 void WarnOfPermanentHolder(Client& client, const Output& output, const std::string& name) {

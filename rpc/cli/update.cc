@@ -1,18 +1,12 @@
 #include "rpc/cli/update.h"
 
-#include <sys/mman.h>
-#include <sys/wait.h>
-#include <unistd.h>
-
-#include <cerrno>
 #include <chrono>
-#include <cstdio>
 #include <iostream>
 #include <random>
 #include <thread>
 
-#include "absl/cleanup/cleanup.h"
 #include "kv/limits.h"
+#include "rpc/cli/child_process.h"
 #include "rpc/cli/writes.h"
 #include "rpc/client/policy/backoff.h"
 
@@ -21,20 +15,12 @@ namespace {
 
 // What the command prints for this input. That is given as a file, so that neither side has to wait for the other.
 StatusOr<std::string> Filter(const std::string& command, const std::string& input) {
-  const int file = memfd_create("value", 0);
-  if (file < 0) return absl::ErrnoToStatus(errno, "--with");
-  const absl::Cleanup close_file = [file] { close(file); };
-  if (write(file, input.data(), input.size()) != std::ssize(input)) return absl::ErrnoToStatus(errno, "--with");
-  FILE* const pipe = popen(StrCat("exec </dev/fd/", file, "\n", command).c_str(), "re");
-  if (pipe == nullptr) return absl::ErrnoToStatus(errno, "--with");
+  std::string value;
   // One byte more than a value may have, so that the error can tell.
-  std::string value(kv::kValueBytesMax + 1, '\0');
-  value.resize(std::fread(value.data(), 1, value.size(), pipe));
-  const int end = pclose(pipe);
+  ASSIGN_OR_RETURN(const int code, RunShell(command, {}, input, &value, kv::kValueBytesMax + 1));
   RETURN_IF_ERROR(kv::CheckValue(value));
-  if (end == 0) return value;
-  const std::string how = WIFEXITED(end) ? StrCat("exited with ", WEXITSTATUS(end)) : "was killed";
-  return absl::AbortedError(StrCat("--with: the command ", how, ", so nothing was written"));
+  if (code == 0) return value;
+  return absl::AbortedError(StrCat("--with: the command exited with ", code, ", so nothing was written"));
 }
 
 }  // namespace

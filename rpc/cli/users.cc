@@ -95,6 +95,8 @@ Status ApplyAuthChanges(Client& client, const Output& output, AuthChange& change
                                    .variable = nullptr,
                                    .prompt = StrCat("New password of ", Escape(request.user()), ": "),
                                    .is_new = true}));
+    if (request.password().ends_with(' ') || request.password().ends_with('\t'))
+      Warn(output, "the blanks at the end of the line are part of the new password");
   }
   RETURN_IF_ERROR(ApplyAuthChange(client, output, request));
   request.clear_password();

@@ -103,7 +103,8 @@ Duration Lease::remaining() const {
 
 CallStatus Lease::status() const {
   const std::lock_guard lock(mutex_);
-  return status_;
+  if (!status_.ok() || !lost_.stop_requested()) return status_;
+  return CallStatus(absl::CancelledError("the lease was detached, because one of its locks could not be released"));
 }
 
 void Lease::Lose(const Status& why) {

@@ -47,7 +47,7 @@ Result<std::unique_ptr<Lock>> Lock::Request(Lease& lease, const std::string& nam
 }
 
 Lock::Lock(const Lease& lease, const v1::AcquireResponse& held, std::shared_ptr<void> claim)
-    : client_(lease.client()), lost_(lease.lost()), claim_(std::move(claim)) {
+    : client_(lease.client()), lost_(lease.lost_), claim_(std::move(claim)) {
   guard_.set_key(held.key());
   guard_.set_create_revision(held.token());
   // Reads under the lock must see the previous holder's writes.
@@ -55,7 +55,7 @@ Lock::Lock(const Lease& lease, const v1::AcquireResponse& held, std::shared_ptr<
 }
 
 Lock::~Lock() {
-  if (claim_ != nullptr && !lost_.stop_requested()) Release();
+  if (claim_ != nullptr && !lost_.stop_requested() && Release().is_transient()) lost_.request_stop();
 }
 
 CallStatus Lock::Proclaim(std::string value, const CallOptions& options) {

@@ -1,13 +1,18 @@
 #include "rpc/common/tls_files.h"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <cstring>
+#include <map>
 
 #include <grpcpp/security/credentials.h>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_split.h"
 
 namespace decree::rpc {
 namespace {
@@ -15,9 +20,36 @@ namespace {
 // Several times the size of a bundle of all public CAs.
 constexpr off_t kPemBytesMax = 1 << 20;
 
+// A pipe can be read only once, but certificates are read again for each connection.
+StatusOr<std::string> ReadPipeOnce(int file, ino_t pipe) {
+  constexpr int kWaitMs = 60'000;
+  static std::mutex mutex;
+  static auto& texts = *new std::map<ino_t, std::string>;
+  const std::lock_guard lock(mutex);
+  std::string& text = texts[pipe];
+  for (std::string piece(4096, '\0'); text.size() <= kPemBytesMax;) {
+    const ssize_t count = read(file, piece.data(), piece.size());
+    if (count == 0) return text;
+    if (count > 0) text.append(piece, 0, count);
+    pollfd readable{.fd = file, .events = POLLIN};
+    if (count < 0 && poll(&readable, 1, kWaitMs) <= 0) return absl::InvalidArgumentError("is a pipe that stays open");
+  }
+  return absl::InvalidArgumentError("is larger than 1 MiB; give a PEM file");
+}
+
+// As when it was copied from a YAML file.
+std::string WithoutIndentation(const std::string& text) {
+  std::string plain;
+  for (const absl::string_view line : absl::StrSplit(text, '\n'))
+    plain += StrCat(absl::StripAsciiWhitespace(line), "\n");
+  return plain;
+}
+
 // The error is a phrase that follows the file's name.
-StatusOr<std::string> ReadSmallFile(int file) {
+StatusOr<std::string> ReadSmallFile(int file, const std::string& path) {
   struct stat status {};
+  const bool is_inherited = path == "/dev/stdin" || path.starts_with("/dev/fd/") || path.starts_with("/proc/self/fd/");
+  if (fstat(file, &status) == 0 && S_ISFIFO(status.st_mode) && is_inherited) return ReadPipeOnce(file, status.st_ino);
   if (fstat(file, &status) != 0 || !S_ISREG(status.st_mode)) return absl::InvalidArgumentError("is not a regular file");
   if (status.st_size > kPemBytesMax) return absl::InvalidArgumentError("is larger than 1 MiB; give a PEM file");
   std::string text(static_cast<size_t>(status.st_size), '\0');
@@ -52,11 +84,11 @@ StatusOr<std::string> ReadPemFile(std::string_view option, const std::string& pa
   // Opening a named pipe would otherwise block.
   const int file = open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
   if (file < 0) return wrong(StrCat("cannot be read: ", std::strerror(errno)));
-  StatusOr<std::string> text = ReadSmallFile(file);
+  StatusOr<std::string> text = ReadSmallFile(file, path);
   close(file);
   if (!text.ok()) return wrong(std::string(text.status().message()));
   if (const std::string_view problem = FindPemProblem(*text, kind); !problem.empty()) return wrong(problem);
-  return text;
+  return WithoutIndentation(*text);
 }
 
 namespace {

@@ -3,6 +3,6 @@
 
 namespace decree::rpc {
 
-inline constexpr char kVersion[] = "0.11.0";
+inline constexpr char kVersion[] = "0.12.0";
 
 }  // namespace decree::rpc

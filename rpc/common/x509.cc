@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "rpc/common/host_port.h"
+#include "rpc/common/printable.h"
 #include "rpc/common/tls_files.h"
 
 namespace decree::rpc {
@@ -52,9 +53,16 @@ StatusOr<Certificates> Parse(std::string_view text) {
   return certificates;
 }
 
-std::time_t ExpiryOf(const X509& certificate) {
+std::time_t SecondsOf(const ASN1_TIME* encoded) {
   std::tm time{};
-  return ASN1_TIME_to_tm(X509_get0_notAfter(&certificate), &time) == 1 ? timegm(&time) : 0;
+  return ASN1_TIME_to_tm(encoded, &time) == 1 ? timegm(&time) : 0;
+}
+
+Validity ValidityOf(const X509& certificate) {
+  constexpr std::time_t kWarningSecondsMax = std::time_t{30} * 24 * 3600;
+  const std::time_t expiry = SecondsOf(X509_get0_notAfter(&certificate));
+  // cert-manager and step-ca renew when a third is left.
+  return {expiry, expiry - std::min((expiry - SecondsOf(X509_get0_notBefore(&certificate))) / 4, kWarningSecondsMax)};
 }
 
 // Tries a handshake in memory, which fails for weak signatures and unusual curves.
@@ -83,7 +91,7 @@ bool CompletesHandshake(const Certificates& chain, EVP_PKEY& key) {
 
 }  // namespace
 
-StatusOr<std::time_t> CheckKeyPair(std::string_view chain, std::string_view key) {
+StatusOr<Validity> CheckKeyPair(std::string_view chain, std::string_view key) {
   ASSIGN_OR_RETURN(const Certificates certificates, Parse(chain));
   const Owned<EVP_PKEY, EVP_PKEY_free> parsed(PEM_read_bio_PrivateKey(Open(key).get(), nullptr, NoPassphrase, nullptr));
   if (parsed == nullptr) return OpenSslError("the key is malformed");
@@ -91,15 +99,52 @@ StatusOr<std::time_t> CheckKeyPair(std::string_view chain, std::string_view key)
     return OpenSslError("the key does not belong to the first certificate");
   }
   if (!CompletesHandshake(certificates, *parsed)) return OpenSslError("TLS cannot use this key or chain");
-  std::time_t expiry = std::numeric_limits<std::time_t>::max();
+  Validity earliest = ValidityOf(*certificates.front());
   for (const auto& certificate : certificates) {
+    const bool is_own = certificate == certificates.front();
+    // A verifier uses its own copy of a root CA.
+    if (!is_own && X509_self_signed(certificate.get(), 0) == 1) continue;
+    const std::string which = is_own ? "the certificate"
+                                     : StrCat("the intermediate certificate \"",
+                                              Printable(HolderOf(certificate.get()).user, kNameBytesMax), "\"");
     if (X509_cmp_current_time(X509_get0_notBefore(certificate.get())) > 0) {
-      return absl::InvalidArgumentError("the certificate is not valid yet; check the clock");
+      return absl::InvalidArgumentError(which + " is not valid yet; check the clock");
     }
-    expiry = std::min(expiry, ExpiryOf(*certificate));
+    earliest = std::min(earliest, ValidityOf(*certificate));
+    if (earliest.expiry <= std::time(nullptr)) return absl::InvalidArgumentError(which + " has expired; renew it");
   }
-  if (expiry <= std::time(nullptr)) return absl::InvalidArgumentError("the certificate has expired; renew it");
-  return expiry;
+  return earliest;
+}
+
+CertificateHolder HolderOf(const X509* certificate) {
+  if (certificate == nullptr) return {.expiry = std::numeric_limits<std::time_t>::max()};
+  CertificateHolder holder{.expiry = ValidityOf(*certificate).expiry};
+  const X509_NAME* const subject = X509_get_subject_name(certificate);
+  for (int index = -1; (index = X509_NAME_get_index_by_NID(subject, NID_commonName, index)) >= 0;) {
+    unsigned char* text = nullptr;
+    const int bytes = ASN1_STRING_to_UTF8(&text, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, index)));
+    holder.user.assign(text, text + std::max(bytes, 0));
+    OPENSSL_free(text);
+  }
+  return holder;
+}
+
+CertificateHolder HolderOf(const std::string& certificate) {
+  if (certificate.empty()) return HolderOf(nullptr);
+  const StatusOr<Certificates> parsed = Parse(certificate);
+  return parsed.ok() ? HolderOf(parsed->front().get()) : CertificateHolder();
+}
+
+std::string CurveNeedingTls13(std::string_view chain) {
+  const StatusOr<Certificates> certificates = Parse(chain);
+  const EVP_PKEY* const key = certificates.ok() ? X509_get0_pubkey(certificates->front().get()) : nullptr;
+  if (key == nullptr || EVP_PKEY_get_base_id(key) != EVP_PKEY_EC || EVP_PKEY_get_bits(key) == 256) return "";
+  return StrCat("P-", EVP_PKEY_get_bits(key));
+}
+
+bool IsForClients(std::string_view chain) {
+  const StatusOr<Certificates> certificates = Parse(chain);
+  return certificates.ok() && X509_check_purpose(certificates->front().get(), X509_PURPOSE_SSL_CLIENT, 0) == 1;
 }
 
 Status CheckClientKeyPair(const TlsOptions& files) {
@@ -115,20 +160,20 @@ bool IsForServers(std::string_view chain) {
   return certificates.ok() && X509_check_purpose(certificates->front().get(), X509_PURPOSE_SSL_SERVER, 0) == 1;
 }
 
-StatusOr<std::time_t> CheckAuthorities(std::string_view authorities, std::string_view chain) {
+StatusOr<Validity> CheckAuthorities(std::string_view authorities, std::string_view chain) {
   ASSIGN_OR_RETURN(const Certificates all, Parse(authorities));
   ASSIGN_OR_RETURN(const Certificates own, Parse(chain));
-  std::time_t of_all = 0;
-  std::time_t of_issuers = 0;
+  Validity of_all;
+  Validity of_issuers;
   for (const auto& authority : all) {
-    of_all = std::max(of_all, ExpiryOf(*authority));
+    of_all = std::max(of_all, ValidityOf(*authority));
     if (X509_check_issued(authority.get(), own.back().get()) == X509_V_OK) {
-      of_issuers = std::max(of_issuers, ExpiryOf(*authority));
+      of_issuers = std::max(of_issuers, ValidityOf(*authority));
     }
   }
   ERR_clear_error();
-  if (of_all <= std::time(nullptr)) return absl::InvalidArgumentError("every CA in it has expired");
-  return of_issuers != 0 ? of_issuers : of_all;
+  if (of_all.expiry <= std::time(nullptr)) return absl::InvalidArgumentError("every CA in it has expired");
+  return of_issuers.expiry != 0 ? of_issuers : of_all;
 }
 
 Status VerifyForPeers(std::string_view chain, std::string_view authorities) {

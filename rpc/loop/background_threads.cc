@@ -12,8 +12,16 @@ namespace decree::rpc {
 
 class BackgroundThreads::Task final : public Event {
  public:
-  Task(EventLoop& loop, std::function<void()> work, std::function<void()> done)
-      : loop_(loop), work_(std::move(work)), done_(std::move(done)) {}
+  Task(EventLoop& loop, std::function<void()> work, std::function<void()> done, bool is_awaited = false)
+      : loop_(loop), work_(std::move(work)), done_(std::move(done)), is_awaited_(is_awaited) {}
+
+  // Returns false if the work has not ended in time. Its end is then an event of the loop.
+  bool Await(std::shared_ptr<Task> self, Duration wait) {
+    std::unique_lock lock(mutex_);
+    is_awaited_ = ended_.wait_for(lock, wait, [this] { return has_ended_; });
+    is_awaited_ ? void(done_ = nullptr) : Enter(std::move(self));
+    return is_awaited_;
+  }
 
   // Makes the loop wait for the event.
   void Enter(std::shared_ptr<Task> self) {
@@ -24,6 +32,11 @@ class BackgroundThreads::Task final : public Event {
   void Work() {
     work_();
     work_ = nullptr;
+    std::unique_lock lock(mutex_);
+    has_ended_ = true;
+    const bool is_awaited = is_awaited_;
+    lock.unlock();
+    if (is_awaited) return ended_.notify_one();
     alarm_.Set(loop_.alarm_queue(), gpr_inf_past(GPR_CLOCK_MONOTONIC), loop_.ExpectedTag(*this));
   }
   void OnEvent(bool) override {
@@ -38,6 +51,10 @@ class BackgroundThreads::Task final : public Event {
   std::function<void()> done_;
   grpc::Alarm alarm_;
   std::shared_ptr<Task> self_;
+  std::mutex mutex_;
+  std::condition_variable ended_;
+  bool is_awaited_;
+  bool has_ended_ = false;
 };
 
 BackgroundThreads::BackgroundThreads(EventLoop& loop, const char* name, size_t count) : loop_(loop) {
@@ -62,6 +79,16 @@ BackgroundThreads::~BackgroundThreads() {
 void BackgroundThreads::Run(std::function<void()> work, std::function<void()> done) {
   auto task = std::make_shared<Task>(loop_, std::move(work), std::move(done));
   task->Enter(task);
+  Enqueue(std::move(task));
+}
+
+bool BackgroundThreads::RunAndWait(std::function<void()> work, std::function<void()> done, Duration wait) {
+  const auto task = std::make_shared<Task>(loop_, std::move(work), std::move(done), /*is_awaited=*/true);
+  Enqueue(task);
+  return task->Await(task, wait);
+}
+
+void BackgroundThreads::Enqueue(std::shared_ptr<Task> task) {
   {
     const std::lock_guard lock(mutex_);
     waiting_.push_back(std::move(task));

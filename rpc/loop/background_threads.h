@@ -27,10 +27,13 @@ class BackgroundThreads final : public Executor {
   BackgroundThreads& operator=(const BackgroundThreads&) = delete;
 
   void Run(std::function<void()> work, std::function<void()> done) override;
+  // The same, but waits up to `wait` for the work. Returns true if it has ended by then, and `done` is then not called.
+  bool RunAndWait(std::function<void()> work, std::function<void()> done, Duration wait);
 
  private:
   class Task;
 
+  void Enqueue(std::shared_ptr<Task> task);
   void Main();
 
   EventLoop& loop_;

@@ -147,7 +147,11 @@ void AddHealthMetrics(const NodeSnapshot& snapshot, const std::string& backup_ma
              {{"code", LabelValue(v1::Problem::Code_Name(code), "CODE_")}});
   }
   list.Gauge("decree_certificate_expiry_timestamp_seconds", "When a certificate in use expires, by port and file.");
-  for (const auto& [port, file, expiry] : snapshot.certificates) list.Add(expiry, {{"port", port}, {"file", file}});
+  for (const auto& [port, file, validity] : snapshot.certificates)
+    list.Add(validity.expiry, {{"port", port}, {"file", file}});
+  list.Gauge("decree_certificate_renewal_timestamp_seconds", "When its renewal is overdue, by port and file.");
+  for (const auto& [port, file, validity] : snapshot.certificates)
+    list.Add(validity.renew_by, {{"port", port}, {"file", file}});
   list.Gauge("decree_last_backup_timestamp_seconds",
              "When the last verified backup was taken; 0 if never. Needs --backup-marker.");
   struct stat marker {};

@@ -15,6 +15,7 @@
 #include "decree/v1/peer.pb.h"
 #include "paxos/base/duration_histogram.h"
 #include "paxos/base/time.h"
+#include "rpc/common/x509.h"
 #include "rpc/transport/method_metrics.h"
 
 namespace decree::rpc {
@@ -39,13 +40,14 @@ struct NodeSnapshot {
   struct Certificate {
     const char* port = "";
     const char* file = "";
-    std::time_t expiry = 0;
+    Validity validity;
   };
 
   Time taken_at;
   v1::NodeStatusResponse status;
   bool is_stopping = false;
-  bool is_ready = false;  // see KvService::IsReady
+  bool is_ready = false;    // see KvService::IsReady
+  bool is_stalled = false;  // see `Replica::IsStalled`
   bool is_disk_full = false;
   uint64_t lag_slots = 0;  // known to be chosen, but not applied here
 

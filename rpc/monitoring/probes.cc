@@ -54,6 +54,7 @@ std::optional<Cause> WhyNotReady(const NodeSnapshot& snapshot, Time now) {
   if (auto cause = FindProblem(snapshot, Problem::CODE_ALARM, "alarm")) return cause;
   if (snapshot.is_disk_full)
     return Cause{"disk_full", "the node cannot catch up because its disk is full; free some space"};
+  if (snapshot.is_stalled) return Cause{"catching_up", "the node is several seconds behind the log"};
   return Cause{"no_leader", "the node is waiting for a leader"};
 }
 

@@ -40,7 +40,11 @@ void Trends::SampleActivity(const NodeSnapshot& snapshot) {
     if (method.writes) total.writes += method.counts.durations[MethodCounts::kNoRead];
     // Administrative methods are left out.
     if (!method.writes && total.reads.Count() == reads_before) continue;
-    for (const auto& [kind, count] : method.counts.errors) total.errors += count;
+    for (const auto& [kind, count] : method.counts.errors) {
+      // Clients cancel the slower copy of a hedged request, and take a bounded read to a fresher node.
+      if (kind.first != absl::StatusCode::kCancelled && kind.second != v1::ErrorDetail::REASON_TOO_STALE)
+        total.errors += count;
+    }
   }
   const DurationHistogram reads = total.reads.Since(requests_.reads);
   const DurationHistogram writes = total.writes.Since(requests_.writes);

@@ -132,11 +132,13 @@ struct Encoder {
   }
   void operator()(const paxos::Nack& m) const {
     auto& out = *wire.mutable_nack();
+    out.set_is_syncing(m.is_syncing);
     Put(m.ballot, *out.mutable_ballot());
     Put(m.promised, *out.mutable_promised());
   }
   void operator()(const paxos::Heartbeat& m) const {
     auto& out = *wire.mutable_heartbeat();
+    out.set_probes_disk(m.probes_disk);
     Put(m.ballot, *out.mutable_ballot());
     out.set_probe(m.probe);
     out.set_chosen_index(m.chosen_index.value());
@@ -147,6 +149,7 @@ struct Encoder {
     out.set_probe(m.probe);
     out.set_chosen_index(m.chosen_index.value());
     out.set_refuses_for_ns(static_cast<uint64_t>(m.refuses_for.count()));
+    out.set_disk_delay_ms(static_cast<uint32_t>(std::min<int64_t>(ToMilliseconds(m.disk_delay), UINT32_MAX)));
     if (m.stamp.has_value()) out.set_stamp_ns(static_cast<uint64_t>(m.stamp->time_since_epoch().count()));
     if (m.disk.room == paxos::Room::kForAll) return;
     v1::FullDisk& disk = *out.mutable_full_disk();
@@ -450,13 +453,15 @@ paxos::Accepted Take(v1::Accepted& wire, Decoder& decoder) {
 
 paxos::Nack Take(v1::Nack& wire, Decoder& decoder) {
   return {.ballot = decoder.TakeBallot(wire.ballot(), "ballot"),
-          .promised = decoder.TakeBallotOrNone(wire.promised(), "promised")};
+          .promised = decoder.TakeBallotOrNone(wire.promised(), "promised"),
+          .is_syncing = wire.is_syncing()};
 }
 
 paxos::Heartbeat Take(v1::Heartbeat& wire, Decoder& decoder) {
   return {.ballot = decoder.TakeBallot(wire.ballot(), "ballot"),
           .probe = wire.probe(),
-          .chosen_index = decoder.TakeSlotOrNone(wire.chosen_index(), "chosen_index")};
+          .chosen_index = decoder.TakeSlotOrNone(wire.chosen_index(), "chosen_index"),
+          .probes_disk = wire.probes_disk()};
 }
 
 paxos::DiskRoom TakeDisk(const v1::HeartbeatAck& wire) {
@@ -482,7 +487,8 @@ paxos::HeartbeatAck Take(v1::HeartbeatAck& wire, Decoder& decoder) {
           .chosen_index = decoder.TakeSlotOrNone(wire.chosen_index(), "chosen_index"),
           .refuses_for = decoder.TakeLease(wire.refuses_for_ns(), "refuses_for_ns"),
           .disk = TakeDisk(wire),
-          .stamp = wire.stamp_ns() == 0 ? std::nullopt : std::optional(TakeStamp(wire.stamp_ns()))};
+          .stamp = wire.stamp_ns() == 0 ? std::nullopt : std::optional(TakeStamp(wire.stamp_ns())),
+          .disk_delay = Milliseconds(wire.disk_delay_ms())};
 }
 
 paxos::Waiver Take(v1::Waiver& wire, Decoder& decoder) {

@@ -19,7 +19,9 @@
 #include "rpc/common/channel_arguments.h"
 #include "rpc/common/deadline.h"
 #include "rpc/common/printable.h"
+#include "rpc/common/tls_files.h"
 #include "rpc/common/version.h"
+#include "rpc/common/x509.h"
 #include "rpc/server/directory/data_directory.h"
 #include "rpc/server/directory/join.h"
 #include "rpc/transport/port.h"
@@ -39,6 +41,20 @@ struct Plan {
   std::vector<std::string> others;  // client addresses
   TlsOptions tls;
 };
+
+// A certificate for servers only cannot identify this node to the others. A peer certificate serves both purposes.
+Status ChooseClientCertificate(const ServerOptions& server, TlsOptions& tls) {
+  const auto read = [](const std::string& path) { return ReadPemFile("", path, PemKind::kCertificate).value_or(""); };
+  // Opening the port reports a file that cannot be read.
+  const std::string authorities = read(server.client_tls.files.cacert);
+  if (authorities.empty() || !IsForServers(read(tls.cert)) || IsForClients(read(tls.cert))) return OkStatus();
+  tls.cert = server.peer_tls.files.cert;
+  tls.key = server.peer_tls.files.key;
+  if (VerifyForPeers(read(tls.cert), authorities).ok()) return OkStatus();
+  return absl::InvalidArgumentError(
+      "run needs a client certificate to ask the other members, but --client-cert is only for servers, and --client-ca "
+      "has signed no --peer-cert; give --cacert, --cert and --key");
+}
 
 StatusOr<Plan> MakePlan(const ServerOptions& server, const BootstrapOptions& bootstrap) {
   if (server.cluster.empty() || bootstrap.members.empty() || bootstrap.self.empty()) {
@@ -207,10 +223,12 @@ Status Rejoin(ServerOptions server, const Plan& plan, const v1::NodeStatusRespon
 }  // namespace
 
 Status Bootstrap(const ServerOptions& server, const BootstrapOptions& bootstrap) {
-  ASSIGN_OR_RETURN(const Plan plan, MakePlan(server, bootstrap));
+  ASSIGN_OR_RETURN(Plan plan, MakePlan(server, bootstrap));
   paxos::PosixFileSystem files;
   // Serving explains any other error.
   if (!absl::IsNotFound(paxos::SegmentLog::ReadIdentity(files, LogPath(server.data)).status())) return OkStatus();
+  if (server.command_tls.cacert.empty() && !plan.others.empty())
+    RETURN_IF_ERROR(ChooseClientCertificate(server, plan.tls));
   RETURN_IF_ERROR(PrepareDataDirectory(server.data, files));
   StatusOr<std::optional<v1::NodeStatusResponse>> begun;
   RETURN_IF_ERROR(ServeStatusDuring(server, plan, [&] { begun = AskMembers(server.cluster, plan); }));

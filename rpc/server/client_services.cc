@@ -17,8 +17,11 @@ std::vector<std::string> AuthWarningsFor(const ClientServices::Options& options)
     warnings.emplace_back(
         "the peer port accepts clear text, so anyone who reaches it bypasses authentication; set up peer TLS");
   }
-  if (!options.has_client_tls)
+  if (!options.has_client_tls) {
     warnings.emplace_back("the client port has no TLS, so passwords and tokens travel in clear text");
+  } else if (options.accepts_clear_clients) {
+    warnings.emplace_back("clients without TLS send passwords and tokens in clear text; set --client-tls require");
+  }
   return warnings;
 }
 

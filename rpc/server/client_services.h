@@ -46,6 +46,7 @@ class ClientServices {
     AuthOptions auth = {};
     bool has_client_tls = false;
     bool has_peer_tls = false;
+    bool accepts_clear_clients = false;
     bool accepts_clear_peers = true;
   };
   // What the status reports about the rest of the node.

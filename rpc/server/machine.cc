@@ -90,9 +90,8 @@ size_t Machine::RecordCacheBytes() const { return ShareOf(memory_bytes, 32, kv::
 
 size_t Machine::OpenTables(size_t connections) const {
   const uint64_t other_files = connections + 5000;  // HTTP, peers and the log
-  constexpr uint64_t kMax = 65'536;
   const uint64_t fitting = std::min(memory_bytes / 64 / kOpenTableBytes, files - std::min(files, other_files));
-  return std::clamp<uint64_t>(fitting, kv::StoreOptions().open_files_max, kMax);
+  return std::clamp<uint64_t>(fitting, kv::StoreOptions().open_files_max, kOpenTablesMax);
 }
 
 }  // namespace decree::rpc

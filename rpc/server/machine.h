@@ -8,6 +8,8 @@
 namespace decree::rpc {
 
 struct Machine {
+  static constexpr int kOpenTablesMax = 50'000;  // LevelDB's own limit
+
   // Reads the CPU affinity, the physical memory and the file limit, and applies this process's cgroup limits.
   static Machine Read();
 

@@ -66,6 +66,7 @@ void NodeMonitor::FillFromNode(NodeSnapshot& snapshot) const {
   snapshot.is_disk_full = replica.acceptor().disk().room != paxos::Room::kForAll;
   const paxos::Slot chosen = std::max(replica.chosen_index(), replica.learner().target());
   snapshot.lag_slots = SlotsBetween(replica.applied(), chosen);
+  snapshot.is_stalled = replica.IsStalled(snapshot.taken_at);
   snapshot.log_syncs = parts_.node.counts().log_syncs;
   snapshot.applies = parts_.node.counts().applies;
   snapshot.snapshots_installed = parts_.node.counts().snapshots_installed;

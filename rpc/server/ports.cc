@@ -160,8 +160,8 @@ void Ports::FillSnapshot(NodeSnapshot& snapshot) {
   }
   snapshot.rejected_calls = client_.rejected_calls();
   for (const auto& [port, tls] : {std::pair("client", tls_.client.get()), std::pair("peer", tls_.peer.get())}) {
-    if (tls->cert_expiry() != 0) snapshot.certificates.push_back({port, "cert", tls->cert_expiry()});
-    if (tls->authority_expiry() != 0) snapshot.certificates.push_back({port, "ca", tls->authority_expiry()});
+    if (tls->cert_validity().expiry != 0) snapshot.certificates.push_back({port, "cert", tls->cert_validity()});
+    if (tls->authority_validity().expiry != 0) snapshot.certificates.push_back({port, "ca", tls->authority_validity()});
   }
 }
 

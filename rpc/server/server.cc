@@ -135,6 +135,10 @@ Status Server::StartNode(const OnProgress& on_progress) {
   ASSIGN_OR_RETURN(node_, paxos::Node::Start(core, *storage_->log, *storage_->machine, peers_.transport(), clock_,
                                              own_.self.life, RandomNumber(), on_progress));
   node_->WhenLogWriteWaits([this] { HandOutLogWork(); });
+  // A disk stalls without warning, and the loop must keep sending heartbeats.
+  node_->SetBriefLogWait([this](const paxos::BackgroundWork& work) {
+    return log_writer_.RunAndWait(work.run, work.done, options_.core.heartbeat / 5);
+  });
   // With cores to spare, the loop serves reads while the log syncs.
   if (options_.front_threads > 0) node_->AlwaysHandOutLogWork();
   return OkStatus();
@@ -175,6 +179,7 @@ void Server::MakeServices() {
                                             .auth = options_.auth,
                                             .has_client_tls = options_.client_tls.has_tls(),
                                             .has_peer_tls = options_.peer_tls.has_tls(),
+                                            .accepts_clear_clients = options_.client_tls.accepts_clear_text(),
                                             .accepts_clear_peers = options_.peer_tls.accepts_clear_text()},
                     ClientServices::StatusSources{.fill = fill_status, .problems = list_problems});
   const PeerLinkOptions links = LinkOptions(options_, *tls_.peer);

@@ -78,6 +78,13 @@ void AddIdentityOptions(LayeredOptions& all, ServerOptions& options) {
   AddClientTlsFlags(all, options.command_tls);
 }
 
+void RaiseSmallQuota(ServerOptions& options, std::ostream& err) {
+  if (options.store_bytes_max == 0 || options.store_bytes_max >= kStoreQuotaBytesMin) return;
+  err << "decreed: warning: --store-quota " << FormatBytes(options.store_bytes_max)
+      << " is too small for the store to reclaim space, and is raised to " << FormatBytes(kStoreQuotaBytesMin) << '\n';
+  options.store_bytes_max = kStoreQuotaBytesMin;
+}
+
 StatusOr<std::string> ReadRecoveryPassword(const std::string& file) {
   ASSIGN_OR_RETURN(std::string password, ReadPasswordFile("--recovery-password-file", file));
   const Status check = CheckPassword(password);
@@ -89,6 +96,8 @@ void AddAuthOptions(LayeredOptions& all, ServerOptions& options) {
   all.BeginGroup("Authentication options");
   all.AddDuration("token-ttl", options.auth.token_ttl, "How long a token from this node is valid for new calls",
                   Seconds(1), std::chrono::hours(365 * 24));
+  all.AddSwitch("token-sliding", options.auth.extends_tokens,
+                "Restart the --token-ttl of a token from etcd's API whenever this node sees it, as etcd does");
   all.Add("password-cost", options.auth.password_cost, "The bcrypt cost of new passwords; each step doubles the time")
       ->check(Between(4, 14));
   all.Add("recovery-password-file", options.recovery_password_file,
@@ -194,7 +203,7 @@ void AddStorageOptions(LayeredOptions& all, ServerOptions& options) {
       ->type_name("FILE");
   all.BeginGroup("Cache options");
   all.AddAutomaticBytes("key-index", options.memory.key_index_bytes,
-                        "Maximum memory for the key index. One MiB holds 23,000 keys of 24 bytes; a put of a key "
+                        "Maximum memory for the key index. One MiB holds 22,000 keys of 24 bytes; a put of a key "
                         "outside the index reads the disk. auto is 1/24 of the RAM, at least 48MiB",
                         1 << 20, uint64_t{4095} << 20);
   all.AddAutomaticBytes("record-cache", options.memory.record_cache_bytes,
@@ -206,7 +215,7 @@ void AddStorageOptions(LayeredOptions& all, ServerOptions& options) {
   all.AddAutomaticCount(
       "open-files-max", options.store.open_files_max,
       "Maximum number of files that LevelDB keeps open. Each takes 32 KiB of memory for 2 MiB on disk. "
-      "auto is one for each 2 MiB of RAM as far as the file limit allows, at least 500",
+      "auto is one for each 2 MiB of RAM as far as the file limit allows, at least 500. LevelDB uses 50000 at most",
       64, 1'000'000);
 }
 
@@ -325,6 +334,11 @@ CLI::App* AddRestore(CLI::App& app, InitOptions& options, std::string& file) {
   CLI::App* const restore =
       app.add_subcommand("restore", "Format the data directory for one node of a new cluster, from a backup");
   restore->fallthrough();
+  restore
+      ->add_option(
+          "--revision-min", options.revision_min,
+          "Start above this revision, the last of the cluster that this one replaces. Give the same on all nodes")
+      ->check(Between(0, int64_t{1} << 52));
   restore->footer(
       "Requires --data, --cluster, --node and --member. Run it for every node, with the same file and members.\n\n"
       "Example, a cluster of one node:\n"
@@ -484,11 +498,6 @@ Status ServerOptions::Validate() const {
     return wrong("--segment-size: ", FormatBytes(log.segment_bytes), " is not allowed with --batch-max ",
                  FormatBytes(core.batch_bytes_max), "; allowed is ", FormatBytes(2 * largest), " or more");
   }
-  if (store_bytes_max != 0 && store_bytes_max < kStoreQuotaBytesMin) {
-    return wrong("--store-quota: ", FormatBytes(store_bytes_max),
-                 " is too small for the store to reclaim space; allowed is ", FormatBytes(kStoreQuotaBytesMin),
-                 " or more, or 0 for no quota");
-  }
   RETURN_IF_ERROR(CheckNodeTlsFlags(client_tls, peer_tls));
   return core.Validate();
 }
@@ -602,8 +611,9 @@ CommandLine ParseCommandLine(const std::vector<std::string>& arguments, std::ost
     line.exit_code = *exit_code;
     return line;
   }
-  if (int& files = line.server.store.open_files_max; files == 0)
-    files = static_cast<int>(machine.OpenTables(line.server.connections_max));
+  int& files = line.server.store.open_files_max;
+  files = std::min(files != 0 ? files : static_cast<int>(machine.OpenTables(line.server.connections_max)),
+                   Machine::kOpenTablesMax);
   const auto refuse = [&](std::string_view why) {
     line.exit_code = all.Refuse(why, err);
     return line;
@@ -617,6 +627,7 @@ CommandLine ParseCommandLine(const std::vector<std::string>& arguments, std::ost
     return refuse("--cert is only for join and rebuild; to serve with TLS, give --client-cert and --peer-cert");
   }
   all.WarnOfMissingUnits(err);
+  RaiseSmallQuota(line.server, err);
   if (print_config) {
     line.action = CommandLine::Action::kPrintConfig;
     line.config = all.ToToml();

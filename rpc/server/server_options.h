@@ -103,6 +103,7 @@ struct InitOptions {
   uint32_t q2 = 0;
   Duration lease = Milliseconds(500);
   uint32_t drift_ppm = 10'000;
+  uint64_t revision_min = 0;  // for a restore
 
   StatusOr<paxos::Configuration> FoundingConfiguration() const;
   // Refuses members that contradict each other or the node's own options.

@@ -2,6 +2,7 @@
 add_library(decree_rpc_service STATIC
   auth/access_control.cc
   auth/auth_errors.cc
+  auth/token_table.cc
   auth/tokens.cc
   forwarded_call.cc
   forwarder.cc

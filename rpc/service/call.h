@@ -26,6 +26,11 @@ struct CallerIdentity {
   // The token's expiry is compared with this time, so it does not end an open stream.
   std::chrono::system_clock::time_point presented_at = {};
   bool is_system = false;  // The node acts for itself.
+  // The protocol's clients pass errors on instead of retrying at another node, as etcd's do.
+  bool never_retries = false;
+
+  // Whether a request that was not executed waits for a leader until its deadline.
+  bool WaitsForLeader() const { return never_retries && !requires_leader; }
 };
 
 // Where a request spent its time, for the metrics and the log of slow requests.

@@ -15,12 +15,13 @@ struct Coordination {
                const WatchLimits& limits)
       : watches(loop, node, machine, kv, scans, limits),
         leases(loop, node, machine, kv, scans),
-        locks(loop, kv, watches) {}
+        locks(loop, kv, watches, leases) {}
 
   // Call it after `KvService::AfterTurn`.
   void AfterTurn() {
     watches.AfterTurn();
     leases.AfterTurn();
+    locks.AfterTurn();
   }
 
   WatchService watches;

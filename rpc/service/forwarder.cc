@@ -120,7 +120,19 @@ bool Forwarder::Withdraw(uint64_t number) {
 
 void Forwarder::GiveUpAllBut(NodeId node) {
   for (auto& [id, peer] : peers_) {
-    if (id != node && !peer.writes.empty()) OnBroken(peer);
+    if (id == node) continue;
+    std::vector<uint64_t> numbers;
+    for (const auto& [number, write] : peer.writes) {
+      if (!write.was_sent || !write.sender.awaits_outcome || write.done == nullptr) numbers.push_back(number);
+    }
+    peer.unsent.clear();
+    // A callback may withdraw other writes, so take all first.
+    std::vector<Write> abandoned;
+    for (const uint64_t number : numbers) abandoned.push_back(Take(peer, number));
+    for (const Write& write : abandoned) {
+      if (write.done != nullptr)
+        write.done({.kind = write.was_sent ? ForwardEnd::Kind::kLost : ForwardEnd::Kind::kNotSent});
+    }
   }
 }
 

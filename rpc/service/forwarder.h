@@ -69,6 +69,7 @@ class Forwarder {
   struct Sender {
     Origin origin;
     bool may_be_shed;
+    bool awaits_outcome;  // `GiveUpAllBut` spares the write once it is sent, for as long as the stream stays open
   };
   // Sends the command to a node that is connected, and returns the write's number. Calls `done` once, later, unless the
   // write is withdrawn.

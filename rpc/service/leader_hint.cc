@@ -10,7 +10,8 @@ void AddLeader(const paxos::Replica& replica, Failure& failure) {
   if (leader != nullptr && !(might_help && leader->id == replica.self().node)) {
     detail.set_leader(leader->id.value());
     detail.set_leader_address(leader->client_address);
-  } else if (might_help && detail.reason() == v1::ErrorDetail::REASON_UNSPECIFIED) {
+  } else if (might_help && (detail.reason() == v1::ErrorDetail::REASON_UNSPECIFIED ||
+                            detail.reason() == v1::ErrorDetail::REASON_NOT_LEADER)) {
     detail.set_reason(v1::ErrorDetail::REASON_ASK_ANOTHER);
   }
 }
@@ -18,6 +19,7 @@ void AddLeader(const paxos::Replica& replica, Failure& failure) {
 Failure NotLeading(const paxos::Replica& replica) {
   Failure failure =
       NotExecuted(absl::StatusCode::kUnavailable, StrCat("n", replica.self().node.value(), " does not lead"));
+  failure.detail.set_reason(v1::ErrorDetail::REASON_NOT_LEADER);
   AddLeader(replica, failure);
   return failure;
 }

@@ -91,7 +91,8 @@ class DetachedCaller final : public CallBase {
 
 // The parent for a request that the node makes with its own rights, at the expense of `client`.
 inline AnyCallPtr SystemCallerFor(const CallBase& client) {
-  return std::make_shared<DetachedCaller>(client.caller(), CallerIdentity{.is_system = true}, client.shared_taker());
+  const CallerIdentity system{.is_system = true, .never_retries = client.Identity().WaitsForLeader()};
+  return std::make_shared<DetachedCaller>(client.caller(), system, client.shared_taker());
 }
 
 }  // namespace decree::rpc

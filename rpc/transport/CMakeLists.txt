@@ -30,7 +30,7 @@ target_link_libraries(decree_rpc_transport
 add_library(decree_http_server STATIC http_server.cc)
 add_library(decree::http_server ALIAS decree_http_server)
 target_include_directories(decree_http_server SYSTEM PRIVATE ${BEAST_INCLUDE_DIR})
-target_link_libraries(decree_http_server PRIVATE decree::paxos_base OpenSSL::SSL Threads::Threads)
+target_link_libraries(decree_http_server PRIVATE decree::paxos_base decree::x509 OpenSSL::SSL Threads::Threads)
 target_compile_options(decree_http_server PRIVATE ${decree_cold_code})
 if(DECREE_SANITIZE STREQUAL "thread" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(decree_http_server PRIVATE -Wno-tsan)  # Asio uses fences

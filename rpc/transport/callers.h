@@ -27,6 +27,7 @@
 #include <utility>
 
 #include "paxos/base/status.h"
+#include "rpc/common/x509.h"
 #include "rpc/limits/admission.h"
 #include "rpc/limits/ages.h"
 #include "rpc/limits/budget.h"
@@ -38,6 +39,13 @@ namespace decree::rpc {
 // Whether a connection is in use, for `Connections`, which decides which ones may stay. The memory guard's thread reads
 // it too.
 struct ConnectionUse {
+  // Only for the event loop.
+  struct Certificate {
+    std::string pem;
+    CertificateHolder holder = HolderOf(nullptr);
+    bool was_valid = false;  // at the connection's first call
+  } certificate;
+
   std::atomic<bool> is_busy = false;      // a request of it is being served
   std::atomic<bool> has_streams = false;  // long-lived ones
   std::atomic<Time> busy_until{};         // when the last request was answered
@@ -83,6 +91,7 @@ class Callers {
     // The client's address and port, as gRPC names them.
     const std::string& address() const { return address_; }
     Origin origin() const { return origin_; }
+    ConnectionUse::Certificate& certificate() { return use_->certificate; }
     // The room for answers to unary calls, and for their requests while these are read.
     Budget::Holder& answers() { return answers_; }
     Budget::Holder& requests() { return requests_; }

@@ -92,6 +92,11 @@ void Calls::Start(std::unique_ptr<ServerCall> call, Time due) {
     ++rejected_;
     return Refusal::Tell(std::move(call), AskAnother(std::string(let_in.message())));
   }
+  if (call->HasExpiredCertificate()) {
+    LOG_EVERY_T(WARNING, 10) << "closing a connection whose certificate has expired: from=" << call->caller();
+    call->connection()->CutOff();
+    return Refusal::Tell(std::move(call), AskAnother("the client certificate has expired; renew it"));
+  }
   if (!call->has_method()) {
     if (!unavailable_.empty()) return Refusal::Tell(std::move(call), AskAnother(unavailable_));
     const std::string why = StrCat(Printable(call->path(), kMethodBytesMax), " is not known here; ", purpose_);

@@ -31,6 +31,7 @@
 #include <boost/beast/http/write.hpp>
 
 #include "paxos/base/thread_name.h"
+#include "rpc/common/x509.h"
 
 namespace decree::rpc {
 namespace {
@@ -60,24 +61,13 @@ constexpr char kContentPolicy[] =
 
 // The same rules as gRPC's on this port. Throws if OpenSSL rejects a file.
 // A client is asked for a certificate only if the handshake verifies it.
-std::string CommonNameOfPeer(const SSL* connection) {
-  const X509* const certificate = SSL_get0_peer_certificate(connection);
-  if (certificate == nullptr) return "";
-  const X509_NAME* const subject = X509_get_subject_name(certificate);
-  const int index = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
-  if (index < 0) return "";
-  unsigned char* text = nullptr;
-  const int bytes = ASN1_STRING_to_UTF8(&text, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, index)));
-  std::string name(text, text + std::max(bytes, 0));
-  OPENSSL_free(text);
-  return name;
-}
-
 std::unique_ptr<asio::ssl::context> MakeTlsContext(const std::string& cert, const std::string& key,
                                                    const std::string& authorities) {
   auto context = std::make_unique<asio::ssl::context>(asio::ssl::context::tls_server);
   SSL_CTX* const native = context->native_handle();
   SSL_CTX_set_min_proto_version(native, TLS1_2_VERSION);
+  // Like gRPC's, the ciphers for TLS 1.2 have forward secrecy and authenticated encryption.
+  SSL_CTX_set_cipher_list(native, "ECDHE+AESGCM:ECDHE+CHACHA20");
   // A resumed session would skip the check of the client's certificate.
   SSL_CTX_set_session_cache_mode(native, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_options(native, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION);
@@ -244,14 +234,15 @@ class HttpServer::Session : public std::enable_shared_from_this<Session> {
     http::request<http::string_body> message = parser_->release();
     is_chunked_ = message.version() == kHttp11;
     is_streaming_ = false;
-    const HttpRequest request{.path = path,
-                              .body = std::move(message.body()),
-                              .caller = address_,
-                              .user = tls_.has_value() ? CommonNameOfPeer(tls_->native_handle()) : "",
-                              .authorization = std::string(message[http::field::authorization]),
-                              .is_post = message.method() == http::verb::post,
-                              .is_cross_site = message.count(http::field::origin) > 0,
-                              .requires_leader = message["Grpc-Metadata-Hasleader"] == "true"};
+    const HttpRequest request{
+        .path = path,
+        .body = std::move(message.body()),
+        .caller = address_,
+        .user = tls_.has_value() ? HolderOf(SSL_get0_peer_certificate(tls_->native_handle())).user : "",
+        .authorization = std::string(message[http::field::authorization]),
+        .is_post = message.method() == http::verb::post,
+        .is_cross_site = message.count(http::field::origin) > 0,
+        .requires_leader = message["Grpc-Metadata-Hasleader"] == "true"};
     // Lets the kernel notice a client that has lost power during a quiet stream.
     error_code ignored;
     static_cast<void>(socket_.set_option(asio::socket_base::keep_alive(true), ignored));

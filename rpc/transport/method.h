@@ -52,6 +52,8 @@ struct Method {
   bool is_long_lived = false;
   // The method parses its messages by itself, so a front thread leaves them as bytes.
   bool takes_bytes = false;
+  // See `CallerIdentity::never_retries`.
+  bool clients_never_retry = false;
   // Converts each error to the method's protocol; null for Decree's own.
   Failure (*translate)(const Failure&) = nullptr;
   // Where the JSON gateway serves the method.

@@ -31,6 +31,8 @@ class MethodMetrics {
 
   // `failure` is null if the request succeeded.
   void Record(const RequestTrace& trace, const Requester& requester, const Failure* failure, Time now) {
+    // The leader counts a redirected request.
+    if (failure != nullptr && failure->detail.reason() == v1::ErrorDetail::REASON_NOT_LEADER) return;
     const Duration taken = now - trace.arrived;
     counts_.durations[trace.read.has_value() ? static_cast<size_t>(*trace.read) : MethodCounts::kNoRead].Add(taken);
     if (failure != nullptr) CountError(*failure);

@@ -23,7 +23,6 @@ namespace decree::rpc {
 namespace {
 
 constexpr unsigned kWatchSeconds = 1;
-constexpr std::time_t kExpiryWarningSeconds = std::time_t{30} * 24 * 3600;
 
 std::string PathOfDescriptor(int file) { return file < 0 ? "" : StrCat("/proc/self/fd/", file); }
 
@@ -96,11 +95,11 @@ Status PortTls::Load(const std::string& address, const PortTls* stricter) {
   const auto wrong = [this](const char* suffix, const std::string& path, const Status& why) {
     return absl::InvalidArgumentError(StrCat(Option(suffix), ": ", path, ": ", why.message()));
   };
-  const StatusOr<std::time_t> cert_expiry = CheckKeyPair(next.cert, next.key);
-  if (!cert_expiry.ok()) return wrong("cert", files.cert, cert_expiry.status());
-  const StatusOr<std::time_t> authority_expiry =
-      files.cacert.empty() ? std::time_t{0} : CheckAuthorities(next.authorities, next.cert);
-  if (!authority_expiry.ok()) return wrong("ca", files.cacert, authority_expiry.status());
+  const StatusOr<Validity> cert_validity = CheckKeyPair(next.cert, next.key);
+  if (!cert_validity.ok()) return wrong("cert", files.cert, cert_validity.status());
+  const StatusOr<Validity> authority_validity =
+      files.cacert.empty() ? Validity() : CheckAuthorities(next.authorities, next.cert);
+  if (!authority_validity.ok()) return wrong("ca", files.cacert, authority_validity.status());
   const Status verified = kind_ == Kind::kPeer ? VerifyForPeers(next.cert, next.authorities) : OkStatus();
   if (!verified.ok()) return wrong("cert", files.cert, verified);
   if (!IsForServers(next.cert)) {
@@ -114,10 +113,15 @@ Status PortTls::Load(const std::string& address, const PortTls* stricter) {
   const std::string key = next.key.substr(next.key.find("-----BEGIN"));
   if (!files.cacert.empty()) RETURN_IF_ERROR(Publish(next.authorities, authority_file_));
   RETURN_IF_ERROR(Publish(StrCat(next.cert, "\n", key), identity_file_));
-  LOG(INFO) << "loaded " << Option("cert") << ": file=" << files.cert << " expires=" << FormatExpiry(*cert_expiry);
+  LOG(INFO) << "loaded " << Option("cert") << ": file=" << files.cert
+            << " expires=" << FormatExpiry(cert_validity->expiry);
+  if (const std::string curve = CurveNeedingTls13(next.cert); !curve.empty() && kind_ == Kind::kClient) {
+    LOG(WARNING) << "the key of --client-cert uses the curve " << curve
+                 << ", so gRPC clients need TLS 1.3; for TLS 1.2, use P-256 or RSA";
+  }
   current_ = std::move(next);
-  cert_expiry_ = *cert_expiry;
-  authority_expiry_ = *authority_expiry;
+  cert_validity_ = *cert_validity;
+  authority_validity_ = *authority_validity;
   return OkStatus();
 }
 
@@ -150,14 +154,14 @@ void PortTls::Reload(const std::string& address, const PortTls* stricter) {
   if (const Status loaded = Load(address, stricter); !loaded.ok()) {
     problems.push_back(StrCat(loaded.message(), ". The last good files stay in use"));
   }
-  const auto warn_of_expiry = [&](const char* suffix, std::time_t expiry) {
-    const std::time_t left = expiry - std::time(nullptr);
-    if (left >= kExpiryWarningSeconds) return;
+  const auto warn_of_expiry = [&](const char* suffix, const Validity& validity) {
+    if (std::time(nullptr) < validity.renew_by) return;
+    const std::time_t left = validity.expiry - std::time(nullptr);
     problems.push_back(StrCat("the certificate of ", Option(suffix), left > 0 ? " expires" : " expired", " on ",
-                              FormatExpiry(expiry), "; renew it"));
+                              FormatExpiry(validity.expiry), "; renew it"));
   };
-  warn_of_expiry("cert", cert_expiry_);
-  if (!settings_.files.cacert.empty()) warn_of_expiry("ca", authority_expiry_);
+  warn_of_expiry("cert", cert_validity_);
+  if (!settings_.files.cacert.empty()) warn_of_expiry("ca", authority_validity_);
   if (kind_ == Kind::kPeer && !IdentifiesServerAt(current_.cert, address)) {
     problems.push_back(StrCat("the certificate of --peer-cert does not name the host of ", address,
                               ", so peers reject it; add the host as a subject alternative name"));

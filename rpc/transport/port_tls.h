@@ -14,6 +14,7 @@
 
 #include "paxos/base/status.h"
 #include "rpc/common/tls_settings.h"
+#include "rpc/common/x509.h"
 
 namespace grpc {
 class ChannelCredentials;
@@ -48,8 +49,8 @@ class PortTls {
 
   // The files in use, and when their certificates expire. Empty and 0 for files that the port does not have.
   const Contents& contents() const { return current_; }
-  std::time_t cert_expiry() const { return cert_expiry_; }
-  std::time_t authority_expiry() const { return authority_expiry_; }
+  Validity cert_validity() const { return cert_validity_; }
+  Validity authority_validity() const { return authority_validity_; }
 
   // Takes over changed files if they are good, and logs new problems. Open connections are not affected. `address` is
   // the one that a peer certificate must name.
@@ -71,8 +72,8 @@ class PortTls {
   const Kind kind_;
   const TlsSettings settings_;
   Contents current_;
-  std::time_t cert_expiry_ = 0;
-  std::time_t authority_expiry_ = 0;
+  Validity cert_validity_;
+  Validity authority_validity_;
   int identity_file_ = -1;  // the certificate and the key, so that they change together
   int authority_file_ = -1;
   std::shared_ptr<grpc::ServerCredentials> server_credentials_;

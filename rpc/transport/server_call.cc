@@ -46,14 +46,26 @@ void ServerCall::SetBusy(bool is_busy) {
 
 std::string ServerCall::CallerCertificate() const { return wire_->AuthProperty(GRPC_X509_PEM_CERT_PROPERTY_NAME); }
 
+const CertificateHolder& ServerCall::Holder() const {
+  ConnectionUse::Certificate& known = connection_->certificate();
+  if (const std::string pem = CallerCertificate(); pem != known.pem) known = {.pem = pem, .holder = HolderOf(pem)};
+  return known.holder;
+}
+
+bool ServerCall::HasExpiredCertificate() const {
+  bool& was_valid = connection_->certificate().was_valid;
+  if (!was_valid) was_valid = std::time(nullptr) <= Holder().expiry;
+  return !was_valid;
+}
+
 const CallerIdentity& ServerCall::Identity() const {
   if (identity_.has_value()) return *identity_;
   const bool is_gateway = wire_->is_from_gateway();
-  return identity_.emplace(CallerIdentity{
-      .user = is_gateway ? wire_->Metadata(kGatewayUserKey) : wire_->AuthProperty(GRPC_X509_CN_PROPERTY_NAME),
-      .token = wire_->Metadata(is_gateway ? kGatewayTokenKey : "token"),
-      .requires_leader = wire_->Metadata("hasleader") == "true",
-      .presented_at = std::chrono::system_clock::now()});
+  return identity_.emplace(CallerIdentity{.user = is_gateway ? wire_->Metadata(kGatewayUserKey) : Holder().user,
+                                          .token = wire_->Metadata(is_gateway ? kGatewayTokenKey : "token"),
+                                          .requires_leader = wire_->Metadata("hasleader") == "true",
+                                          .presented_at = std::chrono::system_clock::now(),
+                                          .never_retries = method_ != nullptr && method_->clients_never_retry});
 }
 
 void ServerCall::SetToken(const std::string& token) {

@@ -69,6 +69,9 @@ class ServerCall final : private GrpcCall::Owner, private Event {
   const std::string& caller() const { return wire_->caller(); }
   // The caller's verified certificate as PEM; empty if it has none.
   std::string CallerCertificate() const;
+  // Whether that had expired before the connection's first call. A resumed TLS session skips the handshake's check.
+  bool HasExpiredCertificate() const;
+  const CertificateHolder& Holder() const;
   const CallerIdentity& Identity() const;
   // Replaces the token of the call's metadata.
   void SetToken(const std::string& token);

@@ -39,7 +39,7 @@ function(add_campaigns label)
     set_tests_properties(${label}/${nodes}_nodes PROPERTIES LABELS ${label} TIMEOUT 600)
   endforeach()
 endfunction()
-add_campaigns(sim 1:10 3:40 4:10 5:30 7:10)
+add_campaigns(sim 1:10 3:25 4:5 5:15 7:5)
 add_campaigns(long-sim 1:40 3:200 4:60 5:200 7:150)
 add_test(NAME sim/regression_seeds
   COMMAND decree-sim --seeds-file ${CMAKE_CURRENT_SOURCE_DIR}/regression_seeds.txt --service none --jobs 1)

@@ -317,8 +317,10 @@ void SimClient::OnNoResult(const CallPtr& call, uint32_t attempt, paxos::Proposa
   switch (kind) {
     case paxos::ProposalEnd::Kind::kApplied:
       LOG(FATAL) << "it has a result";
+      return;
     case paxos::ProposalEnd::Kind::kTooLarge:
       LOG(FATAL) << "a command of " << call->command.ByteSizeLong() << " bytes is too large";
+      return;
     case paxos::ProposalEnd::Kind::kOverloaded:
       world_.trace.Count("overloaded");
       return Retry(call, attempt);

@@ -70,8 +70,9 @@ void SimHolder::Acquire() {
   request.set_name("lock");
   request.set_lease(lease_);
   request.set_no_wait(random_.Chance(0.2));
-  const auto on_acquired = [this](const v1::AcquireResponse& held) {
+  const auto on_acquired = [this](const SimNode* node, const v1::AcquireResponse& held) {
     if (!held.acquired()) return;
+    CheckConfirmed(*node, held);
     const v1::KeyValue holder = world_.oracle.model().HolderAt("lock/", held.header().revision());
     CHECK(holder.key() == held.key() && holder.create_revision() == held.token())
         << "locks: granted out of turn to " << held.key();
@@ -80,11 +81,24 @@ void SimHolder::Acquire() {
     guard_->set_create_revision(held.token());
   };
   AtRandomNode([this, request, on_acquired](SimNode& node) {
-    const auto cancel = node.service().coordination().locks.Acquire(node.service().DetachedCallerOf(id_), request,
-                                                                    on_acquired, [](const rpc::Failure&) {});
+    const auto cancel = node.service().coordination().locks.Acquire(
+        node.service().DetachedCallerOf(id_), request, std::bind_front(on_acquired, &node), [](const rpc::Failure&) {});
     world_.queue.After(random_.Between(Duration(1), Seconds(3)),
                        [&node, cancel] { node.Do([cancel](paxos::Node&) { cancel(); }); });
   });
+}
+
+// The lock must not have been lost before the node learnt that the waiter was first.
+void SimHolder::CheckConfirmed(const SimNode& node, const v1::AcquireResponse& held) const {
+  const auto holder_at = [this](uint64_t revision) {
+    return world_.oracle.model().HolderAt("lock/", revision).create_revision();
+  };
+  const std::map<uint64_t, uint64_t>& elsewhere = node.revisions_elsewhere();
+  auto before = std::make_reverse_iterator(elsewhere.upper_bound(held.header().revision()));
+  while (before != elsewhere.rend() && holder_at(before->first) == held.token()) ++before;
+  if (before == elsewhere.rend()) return;
+  CHECK_EQ(holder_at(std::max(before->second, held.header().revision())), held.token())
+      << "locks: granted after it was lost";
 }
 
 void SimHolder::WriteGuarded() {

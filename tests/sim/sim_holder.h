@@ -2,8 +2,8 @@
 // A client that holds a lease, attaches keys, competes for a lock, and writes under its fencing token. It often pauses
 // beyond its TTL, and then continues as if it still held the lock.
 //
-// The oracle checks that no lease expires early. This class checks that only the first in the queue gets the lock, and
-// that a guarded write succeeds only for the holder.
+// The oracle checks that no lease expires early. This class checks that only the first in the queue gets the lock,
+// never from a replayed past, and that a guarded write succeeds only for the holder.
 
 #include <cstdint>
 #include <functional>
@@ -32,6 +32,7 @@ class SimHolder {
   void Renew();
   void AttachKey();
   void Acquire();
+  void CheckConfirmed(const SimNode& node, const v1::AcquireResponse& held) const;
   void WriteGuarded();
   void Release();
 

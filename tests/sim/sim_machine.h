@@ -55,6 +55,7 @@ class SimMachine final : public paxos::StateMachine {
   paxos::LogTime log_time() const override { return machine_->log_time(); }
   uint64_t digest() const override { return machine_->digest() ^ (is_spoilt ? 1 : 0); }
   Duration Pause() const override;
+  bool MustSurviveRestart(const paxos::SlotCommands& slot) const override { return machine_->MustSurviveRestart(slot); }
   bool ReadAhead(const paxos::SlotCommands& slot, std::vector<std::function<void()>>& reads) override {
     return machine_->ReadAhead(slot, reads);
   }

@@ -182,6 +182,7 @@ void SimNode::ReplaceDisk() {
   disk_.Replace();
   world_.oracle.OnNewDisk(id_);
   durable_ = {};
+  auth_revision_ = 0;
   Format();
 }
 
@@ -198,6 +199,7 @@ void SimNode::PutBackDirectory() {
   disk_.PutBackCopy();
   world_.oracle.OnOldDirectory(id_);
   durable_ = {};
+  auth_revision_ = 0;
 }
 
 void SimNode::SpoilState() {
@@ -306,6 +308,7 @@ void SimNode::TakeTurn() {
   clock_.BeginEvent();
   SimService* const service = process_->service.get();
   if (service != nullptr) service->BeginIteration();
+  revisions_elsewhere_[revision()] = world_.oracle.model().revision();
   try {
     // Sometimes a turn takes in only a part of what waits.
     size_t inputs = random_.Chance(0.8) ? inbox_.size() : random_.Below(inbox_.size() + 1);
@@ -390,6 +393,7 @@ void SimNode::FinishStep() {
   const paxos::Replica& replica = process_->node->replica();
   if (!replica.WhyItMustEnd().empty()) return OnEnd(replica.WhyItMustEnd());
   CheckVersion();
+  CheckRights();
   const Time local_now = clock_.Now();
   world_.oracle.OnStep(replica, local_now, world_.swarm.options);
   for (const std::string& problem : process_->node->TakeProblems()) {
@@ -428,6 +432,16 @@ void SimNode::CheckVersion() {
   CHECK(applied.ok()) << applied.status();
   CHECK_LE(applied->level.number, speaks_) << "n" << id_ << " goes on with what only newer versions understand";
   world_.is_upgraded |= applied->level.number == kNewest;
+}
+
+void SimNode::CheckRights() {
+  if (process_->service == nullptr) return;
+  rpc::AccessControl& access = process_->service->access();
+  if (access.FindDenial(rpc::CallerIdentity{.is_system = true}, rpc::NeedsUser()).has_value()) return;
+  const uint64_t before = std::exchange(auth_revision_, access.table().state().revision());
+  CHECK_GE(auth_revision_, before) << "rights: n" << id_ << " serves with rights that it has seen changed";
+  CHECK(!process_->log->identity().joined.has_value() || !process_->machine->configuration().empty())
+      << "rights: n" << id_ << " serves from a state before it joined";
 }
 
 void SimNode::NoteLease(Time local_now) {

@@ -125,6 +125,8 @@ class SimNode final : private paxos::Transport {
   WriteAnswer ReadAnswer(const std::string& bytes) const { return process_->machine->ReadAnswer(bytes); }
   std::shared_ptr<const kv::View> view() const { return process_->machine->view(); }
   uint64_t revision() const { return process_->machine->revision(); }
+  // For each revision that this node has had, the newest that any node had applied while it did.
+  const std::map<uint64_t, uint64_t>& revisions_elsewhere() const { return revisions_elsewhere_; }
   uint64_t digest() const { return process_->machine->digest(); }
 
   // ---- Faults ----
@@ -184,6 +186,7 @@ class SimNode final : private paxos::Transport {
   void FinishStep();
   void OnEnd(const std::string& why);
   void CheckVersion();
+  void CheckRights();
   // Sees to it that TakeTurn is called then, or earlier.
   void WakeAt(Instant when);
   void WakeForDeadline();
@@ -221,6 +224,8 @@ class SimNode final : private paxos::Transport {
   bool is_beside_ = false;         // what happens to the disk is done by another thread than the node's
   uint64_t disk_fails_after_ = 0;  // 0: never
   paxos::Slot durable_;            // which the state machine must never fall behind again
+  uint64_t auth_revision_ = 0;     // the newest that this disk's processes have applied
+  std::map<uint64_t, uint64_t> revisions_elsewhere_;
   bool is_away_ = false;
   bool is_discarded_ = false;
   bool was_found_old_ = false;  // its directory

@@ -102,7 +102,9 @@ rpc::CallerIdentity SimService::IdentityOf(const std::string& user) const {
 
 rpc::AnyCallPtr SimService::DetachedCallerOf(uint32_t client) {
   const std::string address = StrCat("ipv4:10.0.0.", client, ":1000");
-  return std::make_shared<rpc::DetachedCaller>(address, IdentityOf(""), TakerOf(rpc::ClientOf(address)));
+  rpc::CallerIdentity identity = IdentityOf("");
+  identity.never_retries = NeverRetries(client);
+  return std::make_shared<rpc::DetachedCaller>(address, identity, TakerOf(rpc::ClientOf(address)));
 }
 
 void SimService::Run(std::function<void()> work, std::function<void()> done) {

@@ -31,6 +31,9 @@ struct CallOptions {
   std::string user = {};  // as in a certificate; empty for the system
 };
 
+// Whether the nodes treat this client like one of etcd's.
+inline bool NeverRetries(uint32_t client) { return client % 3 == 0; }
+
 class SimService final : private rpc::Executor, private rpc::ForwardTransport {
  public:
   // `failure` is null on success.
@@ -127,7 +130,13 @@ class SimService::Call final : public rpc::Call<Request, Response> {
   bool IsGone() const override { return options_.is_cancelled(); }
   const std::string& caller() const override { return caller_; }
   rpc::Origin origin() const override { return rpc::OriginOf(caller_); }
-  rpc::CallerIdentity Identity() const override { return service_.IdentityOf(options_.user); }
+  rpc::CallerIdentity Identity() const override {
+    rpc::CallerIdentity identity = service_.IdentityOf(options_.user);
+    identity.never_retries = NeverRetries(options_.client);
+    // Such clients have no read tokens.
+    if constexpr (requires { this->request_.freshness(); }) identity.never_retries &= !this->request_.has_freshness();
+    return identity;
+  }
   std::optional<Duration> WaitInStream() const override {
     return options_.is_pipelined ? std::optional(Duration::zero()) : std::nullopt;
   }

@@ -95,6 +95,7 @@ class ReplicaCluster {
 
   // From now on this node's records are durable only when `Sync` says so, until they are released or it crashes.
   void HoldRecords(uint32_t node) { At(node).holds_records = true; }
+  size_t WaitingBatches(uint32_t node) const { return At(node).waiting.size(); }
   void Sync(uint32_t node);
   // Only the batch that has waited longest.
   void SyncOldest(uint32_t node);

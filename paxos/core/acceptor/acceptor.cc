@@ -70,8 +70,14 @@ bool Acceptor::OnPrepare(const Envelope& envelope, const Prepare& prepare, Slot 
     RaisePromise(envelope, prepare.ballot);
     promise_ticket_ = outbox.Persist(PromisedRecord{promised_});
   }
-  Promise page = MakePage(prepare, chosen_index);
   const bool is_new = prepare.position >= next_page_;
+  if (!is_new && !outbox.IsDurable(promise_ticket_)) {
+    RARE_CASE("a candidate was asked to wait for a slow disk");
+    outbox.Send(envelope.from, envelope.from_life,
+                Nack{.ballot = promised_, .promised = promised_, .is_syncing = true});
+    return false;
+  }
+  Promise page = MakePage(prepare, chosen_index);
   if (is_new) next_page_ = EndOf(page);
   // Not ours to send before the promise is durable: after a crash we would not know it, could
   // promise a lower ballot, and two leaders would each believe in a quorum. (Rule 1.)
@@ -241,7 +247,8 @@ bool Acceptor::OnHeartbeat(const Envelope& envelope, const Heartbeat& heartbeat,
                                 .chosen_index = chosen_index,
                                 .refuses_for = granted_.RefusesFor(now),
                                 .disk = disk_,
-                                .stamp = is_stamped ? std::optional(now) : std::nullopt});
+                                .stamp = is_stamped ? std::optional(now) : std::nullopt,
+                                .disk_delay = disk_delay_});
   return true;
 }
 

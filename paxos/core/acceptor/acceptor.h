@@ -64,6 +64,8 @@ class Acceptor {
   // Told to the leader with every heartbeat. Where there is room for nothing new, new commands get no vote.
   void SetDisk(DiskRoom disk) { disk_ = std::move(disk); }
   const DiskRoom& disk() const { return disk_; }
+  // Reported to the leader with every heartbeat.
+  void SetDiskDelay(Duration delay) { disk_delay_ = delay; }
 
   // The highest ballot promised, whether or not the promise is durable yet.
   Ballot promised() const { return promised_; }
@@ -132,6 +134,7 @@ class Acceptor {
   GrantedLease granted_;
   Time stamps_from_ = Time::min();  // No answer before gets a stamp.
   DiskRoom disk_;
+  Duration disk_delay_ = Duration::zero();
   std::optional<ValueConflict> conflict_;
 };
 

@@ -4,6 +4,7 @@
 // A node first polls whether a Prepare would succeed. A poll changes nothing durable, so a node that
 // comes back from a partition does not depose a leader that is well.
 
+#include <algorithm>
 #include <cstdint>
 
 #include "paxos/base/random.h"
@@ -25,6 +26,12 @@ class Election {
   // A promise, or a page of one, was given for the first time: the candidate gets its chance. Else a
   // second one would depose it in the midst of its phase 1, for ever.
   void OnPromiseGiven(Time now);
+  // That promise is not durable yet, so the candidate's time has not begun.
+  void OnPromiseSyncing(Time now) {
+    if (promise_given_ != Time::min()) promise_given_ = now;
+  }
+  // Starts the next pre-vote at this time at the latest.
+  void StartBy(Time time) { deadline_ = std::min(deadline_, time); }
   // This node stands, or its candidature has got on: a page came in, or a slot that it lacked. The next may
   // take a timeout; longer after each failure, for a page of one large entry may need that on a slow link.
   void OnProgress(Time now);

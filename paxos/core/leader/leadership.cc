@@ -23,6 +23,21 @@ void Leadership::OnHeartbeatAck(NodeId from, const HeartbeatAck& ack, Time now) 
   peer.heard = now;
   peer.ready_at = now + ack.refuses_for;
   peer.disk = ack.disk;
+  peer.disk_delay = ack.disk_delay;
+}
+
+bool Leadership::IsOutpaced(const Configuration& configuration, Duration own_delay, Time now) {
+  // One write can take several syncs, for example at the start of a segment.
+  constexpr int kSpeedUpMin = 10;
+  const Duration delay_max = std::max(own_delay, options_.election_timeout_min) / kSpeedUpMin;
+  const auto faster = std::ranges::count_if(peers_, [&](const auto& entry) {
+    const auto& [id, peer] = entry;
+    return id != self_ && configuration.IsVoter(id) && IsHeard(peer, now) && peer.disk_delay <= delay_max;
+  });
+  const bool is_slower = own_delay >= options_.heartbeat && faster >= std::max(configuration.q1, configuration.q2);
+  outpaced_since_ = is_slower ? std::min(outpaced_since_, now) : kTimeNever;
+  // The peers' first reports may predate a stall that they share, and a shared stall does not end everywhere at once.
+  return is_slower && now - outpaced_since_ >= options_.election_timeout_min;
 }
 
 bool Leadership::IsQuorumSilent(const Configuration& configuration, Time now) const {

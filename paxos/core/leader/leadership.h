@@ -46,6 +46,9 @@ class Leadership {
   const RoundTrips& round_trips() const { return round_trips_; }
   // True if no quorum that could choose a value and renew the lease has answered for an election timeout.
   bool IsQuorumSilent(const Configuration& configuration, Time now) const;
+  // Whether this node, which has waited `own_delay` for its disk, should give way to a quorum of much faster disks.
+  // Call it with every heartbeat.
+  bool IsOutpaced(const Configuration& configuration, Duration own_delay, Time now);
   // The fullest disk, if for want of room no quorum could choose what needs so much.
   std::optional<FullDisk> FindFullDisk(const Configuration& configuration, Room needed, Time now) const;
 
@@ -79,6 +82,7 @@ class Leadership {
     Time heard;
     Time ready_at;  // it promises nothing before, not even to itself
     DiskRoom disk;
+    Duration disk_delay = Duration::zero();
   };
 
   bool IsHeard(const Peer& peer, Time now) const { return now - peer.heard <= options_.HeardFor(); }
@@ -91,6 +95,7 @@ class Leadership {
   HeldLease lease_;
   RoundTrips round_trips_;
   Time heartbeat_at_;
+  Time outpaced_since_ = kTimeNever;
   std::map<NodeId, Peer> peers_;        // as they last told
   std::optional<Time> transfer_until_;  // set while a transfer waits for what is in flight
   NodeId heir_;                         // of that transfer

@@ -121,11 +121,13 @@ void Learner::OnStateGivenUp() {
   snapshot_.OnRoomMade();
 }
 
-void Learner::NoteChosenIndex(Outbox& outbox) {
-  if (outbox.IsDurable(note_ticket_)) held_ = std::max(held_, noted_);
-  if (noted_ == chosen_index_ || !outbox.IsGathering()) return;
+void Learner::NoteChosenIndex(Outbox& outbox, Slot needed) {
+  for (; !notes_.empty() && outbox.IsDurable(notes_.front().first); notes_.pop_front()) {
+    held_ = std::max(held_, notes_.front().second);
+  }
+  if (noted_ == chosen_index_ || (!outbox.IsGathering() && noted_ >= needed)) return;
   noted_ = chosen_index_;
-  note_ticket_ = outbox.Persist(ChosenIndexRecord{noted_});
+  notes_.emplace_back(outbox.Persist(ChosenIndexRecord{noted_}), noted_);
 }
 
 }  // namespace decree::paxos

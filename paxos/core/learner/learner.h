@@ -6,6 +6,8 @@
 // (catch_up.h).
 
 #include <algorithm>
+#include <deque>
+#include <utility>
 
 #include "paxos/base/time.h"
 #include "paxos/core/acceptor/acceptor.h"
@@ -64,8 +66,8 @@ class Learner {
   void OnFollowing(Time now) { catch_up_.BeginBy(now); }
   // Hands out what is chosen and durable here, in slot order.
   void EmitDurable(const Outbox& outbox, Output& out);
-  // Adds the chosen index to a batch that is being written anyway.
-  void NoteChosenIndex(Outbox& outbox);
+  // Adds the chosen index to a batch that is being written anyway, or starts one if `held` must reach `needed`.
+  void NoteChosenIndex(Outbox& outbox, Slot needed = kNoSlot);
 
   // All slots up to here are chosen, and their values known here.
   Slot chosen_index() const { return chosen_index_; }
@@ -93,8 +95,8 @@ class Learner {
   // The chosen index last given to the log by this process: what the last one knew may have been known from the state
   // alone, which can be given up.
   Slot noted_;
-  Ticket note_ticket_;
-  Slot held_;  // the one that is durable there
+  std::deque<std::pair<Ticket, Slot>> notes_;  // chosen indexes that are not durable yet
+  Slot held_;                                  // the one that is durable there
   bool has_state_;
 
   // The latest announcement of the highest ballot.

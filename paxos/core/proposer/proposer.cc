@@ -64,6 +64,11 @@ bool Proposer::OnPromise(const Envelope& envelope, const Promise& promise, const
   return is_new;
 }
 
+void Proposer::OnPromiseSyncing(Time now) {
+  prepare_wait_ = std::min(options_.retransmit, options_.heartbeat);
+  prepare_again_at_ = std::min(prepare_again_at_, now + prepare_wait_);
+}
+
 void Proposer::SendPrepares(const Configuration& configuration, Outbox& outbox) {
   // Until our own promise is durable nobody else may hear of this ballot.
   const bool is_own_durable = phase1_.HasPromised(self_);

@@ -99,6 +99,10 @@ class Proposer {
   size_t slots_in_flight() const { return phase2_.slots(); }
   // The log time of a command that would be proposed now. Only while it proposes.
   LogTime LogTimeAt(Time now) const;
+  // Takes this much out of log time. It must have passed since the last proposal.
+  void PauseLogTime(Duration pause) { led_since_ += pause; }
+  // A voter is still syncing its promise. Repeats the Prepare soon, to hear whether that still holds.
+  void OnPromiseSyncing(Time now);
 
  private:
   // Also restarts log time from the chosen entries and those that are proposed again. Any other stamp may be far ahead,

@@ -39,9 +39,11 @@ inline constexpr uint32_t kRevisionJumpLevel = 6;
 inline constexpr uint32_t kLeasesLevel = 7;
 // Since 0.11.0: users and roles, numeric compares, and revision jumps that an operator asks for.
 inline constexpr uint32_t kUsersLevel = 8;
+// Since 0.12.0: revision jumps that stay below 10^14, and guards on jumps, compactions and changes of users.
+inline constexpr uint32_t kShortJumpsLevel = 9;
 
 // What this program speaks: all levels up to this one.
-inline constexpr uint32_t kSpokenLevel = kUsersLevel;
+inline constexpr uint32_t kSpokenLevel = kShortJumpsLevel;
 
 // kFailedPrecondition: what to install where the cluster has come to this level, and the program is too old for it.
 Status NeedsNewerVersion(const FeatureLevel& level);

@@ -131,6 +131,8 @@ struct Accepted {
 struct Nack {
   Ballot ballot;    // that was refused
   Ballot promised;  // that was promised instead; not above `ballot` when a lease forbids the promise
+  // No rejection: the promise is given, and follows once it is durable.
+  bool is_syncing = false;
 };
 
 // ---- Leadership ----
@@ -140,6 +142,8 @@ struct Heartbeat {
   Ballot ballot;
   uint64_t probe = 0;
   Slot chosen_index;
+  // The leader's disk is slow, so the receiver should measure its own.
+  bool probes_disk = false;
 };
 struct HeartbeatAck {
   Ballot ballot;
@@ -150,6 +154,8 @@ struct HeartbeatAck {
   DiskRoom disk = {};  // of the acceptor
   // By the acceptor's clock; it asks for a StampEcho.
   std::optional<Time> stamp = {};
+  // How long the acceptor's current or last write has taken.
+  Duration disk_delay = Duration::zero();
 };
 // "After I got this stamp, I still led, and this was my chosen index." See stamps.h.
 struct StampEcho {

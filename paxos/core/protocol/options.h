@@ -1,6 +1,7 @@
 #pragma once
 // Every tunable of the core, with its unit and default.
 
+#include <algorithm>
 #include <cstddef>
 
 #include "paxos/base/status.h"
@@ -71,6 +72,8 @@ struct Options {
 
   // How long after its last heartbeat a node counts as heard: one or two may be lost.
   Duration HeardFor() const { return 3 * heartbeat; }
+  // After this long without progress a disk counts as hung, and no longer as slow.
+  Duration StallTimeout() const { return std::max(Seconds(5), 2 * election_timeout_max); }
 
   // What is wrong, in words for the operator.
   Status Validate() const;

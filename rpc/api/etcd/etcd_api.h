@@ -37,6 +37,7 @@ inline Method EtcdMethod(const char* name, Access access, std::vector<std::strin
           .access = access,
           .request_bytes_max = 2 << 20,
           .default_timeout = Seconds(7),
+          .clients_never_retry = true,
           .translate = Translate,
           .http_paths = std::move(http_paths)};
 }
@@ -68,7 +69,7 @@ class EtcdApi : public ApiParts, public AdminParts {
     call.Finish();
   }
 
-  // A serializable read must still see the writes that this node has acknowledged.
+  // A serializable read sees the writes that this node has acknowledged, unless the node cannot get them.
   template <typename Request>
   void SetReadMode(bool is_serializable, Request& request) const {
     if (!is_serializable) return;

@@ -26,6 +26,18 @@ Status TemporaryFileError() {
                                              "; set TMPDIR to a directory with space for etcd's keys and values"));
 }
 
+// Asks for fewer keys if a page is too large or too late.
+StatusOr<etcdserverpb::RangeResponse> ReadPage(EtcdSource& etcd, etcdserverpb::RangeRequest& request) {
+  constexpr int64_t kSmallPageKeys = 16;
+  StatusOr<etcdserverpb::RangeResponse> page = etcd.Call<etcdserverpb::RangeResponse>("KV/Range", request);
+  while ((absl::IsResourceExhausted(page.status()) && request.limit() > 1) ||
+         (absl::IsUnavailable(page.status()) && request.limit() > kSmallPageKeys)) {
+    request.set_limit(std::min(request.limit() / 2, kSmallPageKeys));
+    page = etcd.Call<etcdserverpb::RangeResponse>("KV/Range", request);
+  }
+  return page;
+}
+
 FILE* OpenTemporaryFile() {
   const char* const directory = std::getenv("TMPDIR");
   std::string path = StrCat(directory != nullptr && *directory != '\0' ? directory : "/var/tmp", "/decree-XXXXXX");
@@ -80,7 +92,7 @@ Status MirrorComparison::Scan(EtcdSource& etcd, uint64_t revision, const std::st
   };
   std::optional<Progress> progress;
   for (bool has_more = true; has_more;) {
-    ASSIGN_OR_RETURN(const auto page, etcd.Call<etcdserverpb::RangeResponse>("KV/Range", request));
+    ASSIGN_OR_RETURN(const etcdserverpb::RangeResponse page, ReadPage(etcd, request));
     if (!progress.has_value()) progress.emplace("keys read", page.count());
     for (const etcdserverpb::KeyValue& kv : page.kvs()) {
       ++keys_;

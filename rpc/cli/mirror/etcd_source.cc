@@ -5,8 +5,10 @@
 #include <grpcpp/create_channel.h>
 #include <grpcpp/generic/generic_stub.h>
 #include <grpcpp/impl/codegen/proto_utils.h>
+#include <grpcpp/resource_quota.h>
 #include <grpcpp/security/credentials.h>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/strip.h"
 #include "etcd/auth.pb.h"
 #include "rpc/cli/interruption.h"
@@ -19,6 +21,17 @@ namespace {
 
 using WallClock = std::chrono::system_clock;
 using Message = google::protobuf::Message;
+
+// gRPC checks a message's size only when all of it has arrived, but cancels a call that exceeds this.
+constexpr size_t kCallMemoryBytesMax = 64 << 20;
+
+// 0 if the response has no header.
+uint64_t ClusterIdOf(const Message& response) {
+  const google::protobuf::FieldDescriptor* const field = response.GetDescriptor()->FindFieldByName("header");
+  if (field == nullptr || field->message_type() != etcdserverpb::ResponseHeader::descriptor()) return 0;
+  return static_cast<const etcdserverpb::ResponseHeader&>(response.GetReflection()->GetMessage(response, field))
+      .cluster_id();
+}
 
 // Runs one stream on the caller's thread.
 class EtcdWatchStream {
@@ -102,19 +115,28 @@ class GrpcEtcdSource final : public EtcdSource {
     arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 1000);
     arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, 10'000);  // etcd closes connections that ping more than every 5 s
     const auto tls = ClientCredentials(options_.tls).Read();
-    channels_.push_back(grpc::CreateCustomChannel(
-        StrCat("dns:///", address), tls != nullptr ? tls : grpc::InsecureChannelCredentials(), arguments));
+    const auto connect = [&] {
+      return grpc::CreateCustomChannel(StrCat("dns:///", address),
+                                       tls != nullptr ? tls : grpc::InsecureChannelCredentials(), arguments);
+    };
+    watch_channels_.push_back(connect());
+    arguments.SetResourceQuota(grpc::ResourceQuota().Resize(kCallMemoryBytesMax));
+    channels_.push_back(connect());
     return OkStatus();
   }
 
   Status Watch(const etcdserverpb::WatchCreateRequest& request) override {
-    watch_ = std::make_unique<EtcdWatchStream>(channels_[current_], token_, options_.timeout);
+    watch_ = std::make_unique<EtcdWatchStream>(watch_channels_[current_], token_, options_.timeout);
     etcdserverpb::WatchRequest create;
     *create.mutable_create_request() = request;
     return Send(create);
   }
 
-  StatusOr<std::optional<etcdserverpb::WatchResponse>> NextEvents(Duration wait) override { return watch_->Read(wait); }
+  StatusOr<std::optional<etcdserverpb::WatchResponse>> NextEvents(Duration wait) override {
+    ASSIGN_OR_RETURN(std::optional<etcdserverpb::WatchResponse> response, watch_->Read(wait));
+    if (response.has_value()) RETURN_IF_ERROR(CheckCluster(*response));
+    return response;
+  }
 
   Status RequestProgress() override {
     etcdserverpb::WatchRequest progress;
@@ -123,6 +145,15 @@ class GrpcEtcdSource final : public EtcdSource {
   }
 
  private:
+  Status CheckCluster(const Message& response) {
+    const uint64_t found = ClusterIdOf(response);
+    if (cluster_id_ == 0) cluster_id_ = found;
+    if (found == 0 || found == cluster_id_) return OkStatus();
+    return absl::FailedPreconditionError(StrCat("etcd: ", options_.endpoints[current_], " belongs to the cluster ",
+                                                absl::Hex(found), ", not to ", absl::Hex(cluster_id_),
+                                                "; give --from-etcd only the members of one cluster"));
+  }
+
   Status Send(const etcdserverpb::WatchRequest& request) {
     return watch_->Write(request) ? OkStatus() : absl::UnavailableError("etcd: the watch has ended");
   }
@@ -150,6 +181,10 @@ class GrpcEtcdSource final : public EtcdSource {
     etcdserverpb::AuthenticateResponse response;
     token_.clear();
     grpc::Status status = Attempt("Auth/Authenticate", request, response);
+    // An editor may have left blanks in the password file.
+    absl::StripTrailingAsciiWhitespace(request.mutable_password());
+    if (!status.ok() && request.password() != options_.password)
+      status = Attempt("Auth/Authenticate", request, response);
     token_ = response.token();
     // That code means that authentication is off.
     is_logged_in_ = status.ok() || status.error_code() == grpc::FAILED_PRECONDITION;
@@ -162,7 +197,7 @@ class GrpcEtcdSource final : public EtcdSource {
       const bool logs_in = !options_.user.empty() && !is_logged_in_;
       grpc::Status status = logs_in ? LogIn() : grpc::Status::OK;
       if (status.ok()) status = Attempt(method, request, response);
-      if (status.ok()) return OkStatus();
+      if (status.ok()) return CheckCluster(response);
       const grpc::StatusCode code = status.error_code();
       // etcd rejects an outdated token with any of these codes.
       if (!logs_in && !options_.user.empty() &&
@@ -194,6 +229,8 @@ class GrpcEtcdSource final : public EtcdSource {
 
   const EtcdOptions options_;
   std::vector<std::shared_ptr<grpc::Channel>> channels_;
+  std::vector<std::shared_ptr<grpc::Channel>> watch_channels_;  // A revision's events have no size limit.
+  uint64_t cluster_id_ = 0;
   size_t current_ = 0;
   std::string token_;
   bool is_logged_in_ = false;

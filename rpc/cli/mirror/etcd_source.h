@@ -29,7 +29,8 @@ class EtcdSource {
   static StatusOr<std::unique_ptr<EtcdSource>> Create(const EtcdOptions& options);
   virtual ~EtcdSource() = default;
 
-  // `method` is "KV/Range", for example.
+  // `method` is "KV/Range", for example. kFailedPrecondition if the response is from another cluster than the first
+  // was.
   template <typename Response>
   StatusOr<Response> Call(const char* method, const google::protobuf::Message& request) {
     Response response;

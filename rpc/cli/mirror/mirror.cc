@@ -51,48 +51,43 @@ class EtcdMirror {
         output_(output),
         job_(job),
         target_(client, StrCat("etcd cluster ", absl::Hex(etcd_cluster), ", prefix \"", Escape(job.prefix), "\""),
-                job.discards_writes),
-        leases_(etcd, client, /*copies_all=*/job.prefix.empty()) {}
+                job.discards_writes, job.finishes),
+        leases_(etcd, client, target_, /*copies_all=*/job.prefix.empty()) {}
 
-  // Returns only with an error, or when interrupted.
+  // Returns OK only after another mirror has finished.
   Status Follow() {
-    RETURN_IF_ERROR(Copy().status());
-    RETURN_IF_ERROR(CopyUsersAndRoles(etcd_, client_, output_));
-    for (Status status = FollowChanges();;) {
+    Status status = Copy();
+    if (status.ok()) status = CopyUsersAndRoles(etcd_, client_, target_, output_);
+    if (!IsDisplaced(status)) RETURN_IF_ERROR(status);
+    for (;; status = Copy()) {
+      if (status.ok()) status = FollowChanges();
+      EndLagLine();
+      if (IsDisplaced(status)) {
+        ASSIGN_OR_RETURN(const bool has_finished, AwaitFinish());
+        if (has_finished) return OkStatus();
+        status = absl::AbortedError("`decree mirror --finish` has failed");
+      }
       const bool may_pass = absl::IsAborted(status) || absl::IsUnavailable(status) || absl::IsOutOfRange(status) ||
                             absl::IsDeadlineExceeded(status) || ErrorDetailOf(status).transient() ||
                             ErrorDetailOf(status).reason() == v1::ErrorDetail::REASON_LEASE_NOT_FOUND;
       if (!may_pass || InterruptedBy() != 0) return status;
-      EndLagLine();
       Warn(output_, StrCat(status.message(), "; comparing both sides again"));
       std::this_thread::sleep_for(Seconds(1));
-      status = Copy().status();
-      if (status.ok()) status = FollowChanges();
     }
   }
 
   Status Finish() {
-    bool has_waited = false;
-    for (int pass = 0; pass < kFinishPassesMax; ++pass) {
-      const auto quiet_until = steady_clock::now() + kQuietTime;
-      const StatusOr<uint64_t> written = Copy();
-      if (absl::IsAborted(written.status())) continue;
-      RETURN_IF_ERROR(written.status());
-      // Outside a prefix etcd may stay in use, so only a pass without differences shows that the keys are quiet.
-      if (job_.prefix.empty() || !has_waited || *written != 0) {
-        std::this_thread::sleep_until(quiet_until);
-        has_waited = true;
-        ASSIGN_OR_RETURN(const etcdserverpb::ResponseHeader now, EtcdHeader(etcd_, job_.prefix));
-        if (now.revision() != static_cast<int64_t>(applied_)) continue;
-      }
-      RETURN_IF_ERROR(target_.Flush());
-      RETURN_IF_ERROR(CopyUsersAndRoles(etcd_, client_, output_));
-      RETURN_IF_ERROR(target_.Release());
+    Status status = TryToFinish();
+    for (int pass = 1; pass < kFinishPassesMax && absl::IsAborted(status); ++pass) status = TryToFinish();
+    if (status.ok()) {
       Report({{"state", "finished"}, {"revision", applied_}},
              StrCat("finished: Decree has etcd's keys of revision ", applied_, "; point the clients at Decree"));
-      return OkStatus();
+    } else if (target_.Vacate()) {
+      Warn(output_,
+           "the cut-over has not happened; unless a `decree mirror` is running, nothing follows etcd or renews the "
+           "copied leases");
     }
-    return absl::FailedPreconditionError("etcd is still being written to; stop its writers, and run the command again");
+    return absl::IsAborted(status) ? absl::FailedPreconditionError(status.message()) : status;
   }
 
   void EndLagLine() {
@@ -105,8 +100,84 @@ class EtcdMirror {
     std::cout.flush();
   }
 
-  // Makes the target equal to etcd's present revision. Returns the number of keys that differed.
-  StatusOr<uint64_t> Copy() {
+  static bool IsDisplaced(const Status& status) {
+    return absl::IsAlreadyExists(status) || ErrorDetailOf(status).reason() == v1::ErrorDetail::REASON_GUARD;
+  }
+
+  // Returns false if the `--finish` that has displaced this mirror fails. The leases are still renewed meanwhile.
+  StatusOr<bool> AwaitFinish() {
+    for (bool is_first = true; InterruptedBy() == 0; std::this_thread::sleep_for(Milliseconds(100))) {
+      ASSIGN_OR_RETURN(const v1::GetResponse marker, client_.Get(kMirrorKey));
+      const uint64_t run = MirrorMarker::Decode(marker.kv().value()).run;
+      if (!marker.found() || run == MirrorMarker::kVacant) return !marker.found();
+      if (run <= MirrorMarker::kFollowingMax)
+        return absl::FailedPreconditionError("another `decree mirror` has taken over, and has not finished");
+      if (std::exchange(is_first, false))
+        Report({{"state", "waiting"}, {"revision", applied_}},
+               "paused until `decree mirror --finish` ends; if that was killed, run it again");
+    }
+    return absl::CancelledError("interrupted");
+  }
+
+  // kAborted asks for another pass. A running mirror is displaced only once etcd is quiet.
+  Status TryToFinish() {
+    ASSIGN_OR_RETURN(const etcdserverpb::ResponseHeader start, EtcdHeader(etcd_, job_.prefix));
+    quiet_until_ = start.revision();
+    RETURN_IF_ERROR(WatchFrom(quiet_until_ + 1));
+    std::this_thread::sleep_for(kQuietTime);
+    RETURN_IF_ERROR(ReadExpiries().status());
+    RETURN_IF_ERROR(Copy());
+    ASSIGN_OR_RETURN(const std::vector<uint64_t> outdated, FindOutdatedLeases(etcd_, client_));
+    for (const uint64_t lease : outdated) RETURN_IF_ERROR(leases_.Revoke(lease));
+    if (!outdated.empty()) RETURN_IF_ERROR(Copy());
+    RETURN_IF_ERROR(CopyUsersAndRoles(etcd_, client_, target_, output_));
+    ASSIGN_OR_RETURN(const etcdserverpb::WatchResponse expiries, ReadExpiries());
+    RETURN_IF_ERROR(Apply(expiries));
+    RETURN_IF_ERROR(target_.Flush());
+    RETURN_IF_ERROR(leases_.Update());
+    RETURN_IF_ERROR(leases_.RenewAll());
+    RETURN_IF_ERROR(target_.Flush());
+    return target_.Release();
+  }
+
+  // Reads the watch up to etcd's present revision, and returns the events after `applied_`. kAborted if any event is
+  // not the deletion of a key whose lease has ended.
+  StatusOr<etcdserverpb::WatchResponse> ReadExpiries() {
+    ASSIGN_OR_RETURN(const etcdserverpb::ResponseHeader now, EtcdHeader(etcd_, job_.prefix));
+    etcdserverpb::WatchResponse expiries;
+    int64_t ended_lease = 0;
+    for (const auto deadline = steady_clock::now() + client_.options().timeout;
+         quiet_until_ < static_cast<uint64_t>(now.revision());) {
+      ASSIGN_OR_RETURN(const std::optional<etcdserverpb::WatchResponse> response, etcd_.NextEvents(Milliseconds(100)));
+      if (response.has_value() ? response->canceled() : steady_clock::now() > deadline)
+        return absl::AbortedError("etcd's watch has not reported all changes; run the command again");
+      if (!response.has_value()) RETURN_IF_ERROR(etcd_.RequestProgress());
+      if (!response.has_value() || response->created()) continue;
+      quiet_until_ =
+          response->events().empty() ? response->header().revision() : response->events().rbegin()->kv().mod_revision();
+      for (const etcdserverpb::Event& event : response->events()) {
+        const int64_t lease = event.type() == etcdserverpb::Event::DELETE ? event.prev_kv().lease() : 0;
+        ASSIGN_OR_RETURN(const bool is_expiry,
+                         lease == 0 || lease == ended_lease ? lease != 0 : HasEndedInEtcd(etcd_, lease));
+        if (!is_expiry)
+          return absl::AbortedError(StrCat("etcd is still being written to, at the key ", Escape(event.kv().key()),
+                                           "; stop its writers, and run the command again"));
+        ended_lease = lease;
+        if (static_cast<uint64_t>(event.kv().mod_revision()) > applied_) *expiries.add_events() = event;
+      }
+    }
+    return expiries;
+  }
+
+  Status WatchFrom(uint64_t revision) {
+    auto request = ForEtcdPrefix<etcdserverpb::WatchCreateRequest>(job_.prefix, kv::PrefixEnd(job_.prefix));
+    request.set_start_revision(static_cast<int64_t>(revision));
+    request.set_prev_kv(job_.finishes);
+    return etcd_.Watch(request);
+  }
+
+  // Makes the target equal to etcd's present revision.
+  Status Copy() {
     ASSIGN_OR_RETURN(etcdserverpb::ResponseHeader header, EtcdHeader(etcd_, job_.prefix));
     RETURN_IF_ERROR(target_.Claim(header.revision()));
     RETURN_IF_ERROR(leases_.Adopt());
@@ -126,7 +197,7 @@ class EtcdMirror {
             {"leases", leases_.size()}},
            StrCat("copied etcd's revision ", applied_, ": ", CountText(comparison->keys()), " (", written,
                   " written now), leases: ", leases_.size()));
-    return written;
+    return OkStatus();
   }
 
   Status WriteDifferences(const MirrorComparison& comparison) {
@@ -164,9 +235,7 @@ class EtcdMirror {
   }
 
   Status FollowChanges() {
-    auto request = ForEtcdPrefix<etcdserverpb::WatchCreateRequest>(job_.prefix, kv::PrefixEnd(job_.prefix));
-    request.set_start_revision(static_cast<int64_t>(applied_ + 1));
-    RETURN_IF_ERROR(etcd_.Watch(request));
+    RETURN_IF_ERROR(WatchFrom(applied_ + 1));
     for (auto report_at = steady_clock::now(); InterruptedBy() == 0;) {
       ASSIGN_OR_RETURN(const std::optional<etcdserverpb::WatchResponse> response, etcd_.NextEvents(Milliseconds(100)));
       if (response.has_value()) RETURN_IF_ERROR(Apply(*response));
@@ -247,13 +316,20 @@ StatusOr<int> VerifyMirror(EtcdSource& etcd, Client& client, const Output& outpu
     SetBytes(object, "key", kv.key());
     output.json ? PrintJson(std::cout, object) : void(std::cout << verdict << '\t' << Escape(kv.key()) << '\n');
   }
+  ASSIGN_OR_RETURN(const std::vector<uint64_t> outdated, FindOutdatedLeases(etcd, client));
+  for (size_t at = 0; at < std::min(outdated.size(), kDifferencesListedMax); ++at) {
+    const std::string lease = LeaseText(outdated[at]);
+    output.json ? PrintJson(std::cout, {{"difference", "ttl"}, {"lease", lease}})
+                : void(std::cout << "ttl\tlease " << lease << '\n');
+  }
+  const size_t count = differences.size() + outdated.size();
   if (output.json) {
-    PrintJson(std::cout, {{"revision", revision}, {"keys", comparison->keys()}, {"differences", differences.size()}});
+    PrintJson(std::cout, {{"revision", revision}, {"keys", comparison->keys()}, {"differences", count}});
   } else {
     std::cout << "compared " << CountText(comparison->keys()) << " of etcd's revision " << revision << ": "
-              << (differences.empty() ? "no differences" : StrCat("differences: ", differences.size())) << '\n';
+              << (count == 0 ? "no differences" : StrCat("differences: ", count)) << '\n';
   }
-  return differences.empty() ? kDone : kRefused;
+  return count == 0 ? kDone : kRefused;
 }
 
 StatusOr<int> RunMirrorJob(Client& client, const Output& output, const MirrorJob& job) {
@@ -268,8 +344,8 @@ StatusOr<int> RunMirrorJob(Client& client, const Output& output, const MirrorJob
   EtcdMirror mirror(*etcd, client, output, job, header.cluster_id());
   const Status status = job.finishes ? mirror.Finish() : mirror.Follow();
   mirror.EndLagLine();
-  if (job.finishes || !absl::IsAlreadyExists(status)) RETURN_IF_ERROR(status);
-  if (!status.ok() && !output.json) std::cout << status.message() << '\n';
+  RETURN_IF_ERROR(status);
+  if (!job.finishes && !output.json) std::cout << "`decree mirror --finish` has finished\n";
   return kDone;
 }
 

@@ -7,7 +7,9 @@
 #include "decree/range_reader.h"
 #include "kv/limits.h"
 #include "paxos/base/time.h"
+#include "paxos/core/protocol/feature_level.h"
 #include "rpc/cli/line_format.h"
+#include "rpc/cli/node_answers.h"
 
 namespace decree::rpc::cli {
 namespace {
@@ -20,6 +22,18 @@ constexpr size_t kPendingBytesMax = 4 << 20;
 constexpr size_t kOperationBytesMax = kv::kTransactionBytesMax - (64 << 10);
 
 Status TakenOver() { return absl::AlreadyExistsError("another `decree mirror` has finished or taken over"); }
+
+// Replaces the marker if it still belongs to this run, at whatever step. The first result is the former marker.
+v1::TxnRequest ReplacementOf(uint64_t run, const MirrorMarker& next) {
+  v1::TxnRequest request;
+  *request.add_compares() = Subject::Key(kMirrorKey).value() > StrCat(run, " ");
+  *request.add_compares() = Subject::Key(kMirrorKey).value() < StrCat(run, "!");
+  v1::PutRequest& put = *request.add_then()->mutable_put();
+  put.set_key(kMirrorKey);
+  put.set_value(next.Encode());
+  put.set_return_previous(true);
+  return request;
+}
 
 Status ForeignWrite(const std::string& key) {
   return absl::FailedPreconditionError(
@@ -39,10 +53,12 @@ MirrorMarker MirrorMarker::Decode(const std::string& text) {
                                                                                                    : MirrorMarker();
 }
 
-MirrorTarget::MirrorTarget(Client& client, std::string source, bool discards_writes)
+MirrorTarget::MirrorTarget(Client& client, std::string source, bool discards_writes, bool finishes)
     : client_(client), discards_writes_(discards_writes), marker_{.source = std::move(source)} {
   std::random_device random;
-  marker_.run = std::uniform_int_distribution<uint64_t>(1, uint64_t{1} << 53)(random);
+  marker_.run = std::uniform_int_distribution<uint64_t>(MirrorMarker::kVacant + 1, MirrorMarker::kFollowingMax)(random);
+  if (finishes) marker_.run += MirrorMarker::kFollowingMax;
+  guard_.set_key(kMirrorKey);
 }
 
 StatusOr<std::string> MirrorTarget::FindWrittenKey(uint64_t first, uint64_t last) {
@@ -61,7 +77,7 @@ StatusOr<std::string> MirrorTarget::FindWrittenKey(uint64_t first, uint64_t last
 
 Status MirrorTarget::CheckUnused(const v1::GetResponse& marker) {
   const MirrorMarker found = MirrorMarker::Decode(marker.kv().value());
-  if (has_claimed_ && found.run != marker_.run) return TakenOver();
+  if (has_claimed_ && found.run != marker_.run && found.run != MirrorMarker::kVacant) return TakenOver();
   if (found.source != marker_.source) {
     ASSIGN_OR_RETURN(std::string key, FindWrittenKey(0, 0));
     if (key.empty() && marker.found() && found.source.empty()) key = kMirrorKey;
@@ -84,8 +100,54 @@ Status MirrorTarget::CheckUnused(const v1::GetResponse& marker) {
 Status MirrorTarget::RaiseRevision(uint64_t etcd_revision) {
   v1::JumpRevisionRequest jump;
   jump.set_revision_min(etcd_revision + kRevisionLead);
-  RETURN_IF_ERROR(Status(client_.Async(jump).Get().status()));
-  return client_.Compact(0).status();
+  ASSIGN_OR_RETURN(const std::optional<v1::Guard> guard, Fence());
+  v1::CompactRequest compact;
+  if (guard.has_value()) {
+    jump.mutable_guard()->set_key(guard->key());
+    jump.mutable_guard()->set_create_revision(guard->create_revision());
+    *compact.mutable_header()->mutable_guard() = *guard;
+  }
+  ASSIGN_OR_RETURN(const v1::JumpRevisionResponse jumped, client_.Async(jump).Get());
+  revision_ = jumped.revision();
+  compact.set_revision(revision_);
+  RETURN_IF_ERROR(Fence().status());
+  return client_.Async(compact).Get().status();
+}
+
+StatusOr<std::optional<v1::Guard>> MirrorTarget::Fence() {
+  ASSIGN_OR_RETURN(const v1::GetResponse marker, client_.Get(kMirrorKey));
+  if (MirrorMarker::Decode(marker.kv().value()).run != marker_.run) return TakenOver();
+  return guards_everything_ ? std::optional(guard_) : std::nullopt;
+}
+
+StatusOr<uint64_t> MirrorTarget::ReplaceMarker(const v1::GetResponse& marker) {
+  // An unused step also stops this run's own transactions that are still under way.
+  ++marker_.step;
+  marker_.applied = 0;
+  v1::TxnRequest request = ReplacementOf(MirrorMarker::Decode(marker.kv().value()).run, marker_);
+  if (!marker.found()) {
+    // The marker is missing after a cut-over too.
+    request.clear_compares();
+    *request.add_compares() = Subject::Range(std::string(1, '\0'), std::string(kv::kKeyBytesMax, '\xff')).IsMissing();
+  }
+  *request.add_compares() = Subject::Key(kMirrorKey).create_revision() == marker.kv().create_revision();
+  ASSIGN_OR_RETURN(const v1::TxnResponse response, client_.Txn(request));
+  if (!response.succeeded())
+    return absl::FailedPreconditionError(
+        "another `decree mirror` or client has changed Decree just now, so nothing was written; run the command again");
+  has_claimed_ = true;
+  revision_ = response.header().revision();
+  guard_.set_create_revision(marker.found() ? marker.kv().create_revision() : revision_);
+  if (discards_writes_) return revision_ + 1;
+  return std::max(marker.header().revision(), response.results(0).put().previous().mod_revision()) + 1;
+}
+
+bool MirrorTarget::Vacate() {
+  // The next claim looks for other clients' writes only after the marker's revision.
+  if (has_claimed_) Flush().IgnoreError();
+  if (has_claimed_)
+    client_.Txn(ReplacementOf(marker_.run, {.source = marker_.source, .run = MirrorMarker::kVacant})).IgnoreError();
+  return has_claimed_;
 }
 
 Status MirrorTarget::Claim(uint64_t etcd_revision) {
@@ -93,15 +155,19 @@ Status MirrorTarget::Claim(uint64_t etcd_revision) {
   pending_bytes_ = 0;
   ASSIGN_OR_RETURN(const v1::GetResponse marker, client_.Get(kMirrorKey));
   RETURN_IF_ERROR(CheckUnused(marker));
-  if (MirrorMarker::Decode(marker.kv().value()).source != marker_.source) RETURN_IF_ERROR(RaiseRevision(etcd_revision));
-  // An unused step also stops this run's own transactions that are still under way.
-  ++marker_.step;
-  marker_.applied = 0;
-  ASSIGN_OR_RETURN(const v1::PutResponse put, client_.Put(kMirrorKey, marker_.Encode()));
-  revision_ = put.header().revision();
-  has_claimed_ = true;
+  if (!has_claimed_) {
+    for (const NodeAnswer& node : AskAll(client_))
+      guards_everything_ |= node.status.ok() && node.status->level().number() >= paxos::kShortJumpsLevel;
+  }
+  ASSIGN_OR_RETURN(const uint64_t unchecked, ReplaceMarker(marker));
   discards_writes_ = false;
-  return OkStatus();
+  if (unchecked < revision_) RETURN_IF_ERROR(CheckNoWrites(unchecked, revision_));
+  // An earlier run may have been interrupted before its jump.
+  const bool is_new = MirrorMarker::Decode(marker.kv().value()).source != marker_.source;
+  if (!is_new && revision_ >= etcd_revision + kRevisionLead / 2) return OkStatus();
+  const uint64_t claimed_at = revision_;
+  RETURN_IF_ERROR(RaiseRevision(etcd_revision));
+  return CheckNoWrites(claimed_at, revision_);
 }
 
 Status MirrorTarget::Write(std::vector<v1::TxnOperation> operations, uint64_t applied) {
@@ -153,11 +219,21 @@ Status MirrorTarget::SettleOldest() {
   return OkStatus();
 }
 
-Status MirrorTarget::NoteForeignRevisions(uint64_t last) {
-  ASSIGN_OR_RETURN(const std::string key, FindWrittenKey(revision_ + 1, last));
-  if (key.empty()) return absl::AbortedError("keys were deleted in Decree");
-  RETURN_IF_ERROR(Status(client_.Put(kMirrorKey, MirrorMarker{.source = marker_.source}.Encode()).status()));
+Status MirrorTarget::CheckNoWrites(uint64_t first, uint64_t last) {
+  ASSIGN_OR_RETURN(const std::string key, FindWrittenKey(first, last));
+  if (key.empty()) return OkStatus();
+  // A mirror that has taken over meanwhile must stop too.
+  v1::PutRequest put;
+  *put.mutable_header()->mutable_guard() = guard_;
+  put.set_key(kMirrorKey);
+  put.set_value(MirrorMarker{.source = marker_.source}.Encode());
+  RETURN_IF_ERROR(Status(client_.Put(put).status()));
   return ForeignWrite(key);
+}
+
+Status MirrorTarget::NoteForeignRevisions(uint64_t last) {
+  RETURN_IF_ERROR(CheckNoWrites(revision_ + 1, last));
+  return absl::AbortedError("keys were deleted in Decree");
 }
 
 Status MirrorTarget::Flush() {

@@ -18,8 +18,8 @@ std::string KeysOf(v1::Permission permission) {
 
 class UserCopier {
  public:
-  UserCopier(EtcdSource& etcd, Client& client, const Output& output, v1::GetAuthResponse present)
-      : etcd_(etcd), client_(client), output_(output), present_(std::move(present)) {}
+  UserCopier(EtcdSource& etcd, Client& client, MirrorTarget& target, const Output& output, v1::GetAuthResponse present)
+      : etcd_(etcd), client_(client), target_(target), output_(output), present_(std::move(present)) {}
 
   Status CopyRole(const std::string& name) {
     etcdserverpb::AuthRoleRequest get;
@@ -90,7 +90,10 @@ class UserCopier {
     request.set_user(user);
     request.set_role(role);
     if (permission != nullptr) *request.mutable_permission() = *permission;
+    ASSIGN_OR_RETURN(const std::optional<v1::Guard> guard, target_.Fence());
+    if (guard.has_value()) *request.mutable_guard() = *guard;
     const CallStatus status = client_.ChangeAuth(request).status();
+    if (status.detail().reason() == v1::ErrorDetail::REASON_GUARD) return status;
     if (status.ok() || status.is_transient() || status.may_have_happened()) return status;
     Warn(output_, StrCat(user.empty() ? "role " + Escape(role) : "user " + Escape(user),
                          " is not copied whole: ", status.message()));
@@ -99,6 +102,7 @@ class UserCopier {
 
   EtcdSource& etcd_;
   Client& client_;
+  MirrorTarget& target_;
   const Output& output_;
   const v1::GetAuthResponse present_;
   std::vector<std::string> without_password_;
@@ -106,7 +110,7 @@ class UserCopier {
 
 }  // namespace
 
-Status CopyUsersAndRoles(EtcdSource& etcd, Client& client, const Output& output) {
+Status CopyUsersAndRoles(EtcdSource& etcd, Client& client, MirrorTarget& target, const Output& output) {
   const auto roles = etcd.Call<etcdserverpb::AuthRolesResponse>("Auth/RoleList", etcdserverpb::Ignored());
   if (absl::IsPermissionDenied(roles.status())) {
     Warn(output, "users and roles are not copied, because --etcd-user lacks the role root");
@@ -116,7 +120,7 @@ Status CopyUsersAndRoles(EtcdSource& etcd, Client& client, const Output& output)
   ASSIGN_OR_RETURN(const auto users,
                    etcd.Call<etcdserverpb::AuthUserListResponse>("Auth/UserList", etcdserverpb::Ignored()));
   ASSIGN_OR_RETURN(v1::GetAuthResponse present, client.GetAuth());
-  UserCopier copier(etcd, client, output, std::move(present));
+  UserCopier copier(etcd, client, target, output, std::move(present));
   for (const std::string& role : roles->roles()) RETURN_IF_ERROR(copier.CopyRole(role));
   for (const std::string& user : users.users()) RETURN_IF_ERROR(copier.CopyUser(user));
   copier.WarnOfWhatIsLeft(users);

@@ -237,6 +237,7 @@ class ClientCore {
 
   std::unordered_map<uint64_t, OperationPtr> operations_;  // By id: all that have not ended.
   LoginToken token_;
+  bool trims_password_ = false;              // The password was rejected with the blanks at its end.
   uint64_t logging_in_ = 0;                  // the operation that logs in, or 0
   std::vector<uint64_t> waiting_for_login_;  // ids; some may have ended
   Session session_;

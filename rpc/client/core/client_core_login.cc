@@ -48,7 +48,8 @@ void ClientCore::LogIn(Work& work) {
   if (logging_in_ != 0) return;
   v1::AuthenticateRequest request;
   request.set_user(options_.user);
-  request.set_password(options_.password);
+  request.set_password(trims_password_ ? std::string(absl::StripTrailingAsciiWhitespace(options_.password))
+                                       : options_.password);
   Operation& operation =
       Add(MakeOperation(Operation::Kind::kLocalRead, std::move(request),
                         [this](const StatusOr<v1::AuthenticateResponse>& response) { OnLoggedIn(response); }));
@@ -64,6 +65,11 @@ void ClientCore::OnLoggedIn(const StatusOr<v1::AuthenticateResponse>& response) 
   {
     const std::lock_guard lock(mutex_);
     logging_in_ = 0;
+    // An editor may have left blanks in a password file, but a password may also end with some.
+    const bool is_wrong = error.detail.reason() == v1::ErrorDetail::REASON_WRONG_PASSWORD;
+    if (is_wrong)
+      trims_password_ = !trims_password_ && absl::StripTrailingAsciiWhitespace(options_.password) != options_.password;
+    const bool continues = token.ok() || error.detail.transient() || (is_wrong && trims_password_);
     if (token.ok()) {
       token_ = std::make_shared<const std::string>(*token);
       for (const EndpointLines& lines : lines_) lines.pipeline->SetToken(*token);
@@ -72,7 +78,7 @@ void ClientCore::OnLoggedIn(const StatusOr<v1::AuthenticateResponse>& response) 
       Operation* const operation = Find(id);
       if (operation == nullptr) continue;
       if (!token.ok()) operation->why = error;
-      token.ok() || error.detail.transient() ? Begin(*operation, work) : EndWith(*operation, error, work);
+      continues ? Begin(*operation, work) : EndWith(*operation, error, work);
     }
   }
   Do(work);

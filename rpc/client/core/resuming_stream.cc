@@ -115,7 +115,7 @@ Status ResumingStream::Read(google::protobuf::Message& response, SteadyTime unti
     if (outcome == Attempt::Outcome::kTimeout) break;
     if (outcome == Attempt::Outcome::kResponse) {
       failures_ = 0;
-      has_new_token_ = false;
+      rejected_tokens_ = 0;
       return last_error_ = OkStatus();
     }
     RETURN_IF_ERROR(OnBroken());
@@ -136,6 +136,7 @@ Status ResumingStream::Connect(SteadyTime until, const std::stop_token& stop) {
     }
   }
   token_ = core_.Token();
+  connected_at_ = std::chrono::steady_clock::now();
   attempt_ = std::make_unique<Attempt>(core_.StubsOf(endpoint_)->channel, path_, make_request_(), token_);
   return OkStatus();
 }
@@ -148,8 +149,11 @@ Status ResumingStream::OnBroken() {
   endpoint_ = (endpoint_ + 1) % options.endpoints.size();
   const auto rounds = static_cast<int>(++failures_ / options.endpoints.size());
   retry_at_ = std::chrono::steady_clock::now() + Backoff(options.backoff, rounds + 1, jitter_);
+  // The client's next token may be as old as this one. A wait for a lock shows only by its age that its token was good.
+  constexpr int kRejectedTokensMax = 3;
+  if (std::chrono::steady_clock::now() - connected_at_ > Seconds(1)) rejected_tokens_ = 0;
   if (error.code == absl::StatusCode::kUnauthenticated && !options.user.empty() &&
-      !std::exchange(has_new_token_, true)) {
+      ++rejected_tokens_ <= kRejectedTokensMax) {
     core_.DropToken(token_);
     return OkStatus();
   }

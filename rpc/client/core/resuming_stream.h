@@ -48,7 +48,8 @@ class ResumingStream {
   size_t endpoint_;
   size_t failures_ = 0;
   std::shared_ptr<const std::string> token_;  // of the latest call
-  bool has_new_token_ = false;                // No response has arrived since a token was rejected.
+  int rejected_tokens_ = 0;                   // in a row, each at the start of its call
+  SteadyTime connected_at_;
   SteadyTime retry_at_;
   Status last_error_;
   std::unique_ptr<Attempt> attempt_;

@@ -4,9 +4,11 @@
 
 #include <array>
 #include <cstdlib>
+#include <vector>
 
 #include <openssl/evp.h>
 
+#include "absl/strings/str_split.h"
 #include "rpc/common/text/text_reader.h"
 
 namespace decree::rpc {
@@ -19,8 +21,9 @@ constexpr size_t kPasswordInputBytesMax = 1023;
 StatusOr<std::string> ReadPasswordFile(const char* option, const std::string& path) {
   const StatusOr<std::string> text = ReadTextFile(path, kPasswordInputBytesMax);
   if (!text.ok()) return absl::InvalidArgumentError(StrCat(option, ": ", path, ": ", text.status().message()));
-  std::string password = text->substr(0, text->find_last_not_of("\r\n") + 1);
-  if (!password.empty() && password.find_first_of("\r\n") == std::string::npos) return password;
+  std::vector<std::string> lines = absl::StrSplit(*text, absl::ByAnyChar("\r\n"), absl::SkipEmpty());
+  if (lines.size() > 1) lines = absl::StrSplit(*text, absl::ByAnyChar("\r\n"), absl::SkipWhitespace());
+  if (lines.size() == 1) return lines.front();
   return absl::InvalidArgumentError(StrCat(option, ": ", path, " must hold one line, the password"));
 }
 

@@ -21,6 +21,8 @@ StatusOr<ReadOptions> ParseRead(const std::string& text, TokenFrom token_from) {
   for (const v1::ReadMode mode : {v1::READ_MODE_LINEARIZABLE, v1::READ_MODE_QUORUM, v1::READ_MODE_STALE}) {
     if (text == NameOf(mode)) return ReadOptions(mode);
   }
+  // Version 0.1.0 took the numbers of its two modes.
+  if (text == "0" || text == "1") return ReadOptions(text == "0" ? v1::READ_MODE_LINEARIZABLE : v1::READ_MODE_STALE);
   if (text == "at-least" && token_from == TokenFrom::kProgram) return ReadOptions(v1::READ_MODE_AT_LEAST);
   const std::string argument = text.substr(text.find('=') + 1);
   if (text.starts_with("at-least=") && token_from == TokenFrom::kOption) {

@@ -61,11 +61,16 @@ class StringPlaces {
 Status CheckCharacters(const std::string& path, std::string_view text) {
   uint32_t line = 1;
   StringPlaces places;
+  constexpr int kDotsMax = 64;
+  int dots = 0;
   for (size_t i = 0; i < text.size(); ++i) {
     const char c = text[i];
     if (static_cast<unsigned char>(c) >= 0x80) {
       return Wrong(path, line, "letters beyond ASCII stand in quotes, or in comments");
     }
+    // The parser recurses once for each part of a dotted name.
+    dots = c == '\n' ? 0 : dots + (c == '.' ? 1 : 0);
+    if (dots > kDotsMax) return Wrong(path, line, "the name has too many dots; there are no tables");
     if (c == '"' || c == '\'') {
       const std::optional<size_t> end = EndOfString(text, i);
       if (!end.has_value()) return Wrong(path, line, "a string does not end in its line");

@@ -34,7 +34,8 @@ class Lock {
   // queue. Fails with kDeadlineExceeded after the time limit of `options`, which may be zero.
   static Result<std::unique_ptr<Lock>> AcquireShared(Lease& lease, const std::string& name,
                                                      const CallOptions& options = {});
-  // Releases the lock, unless its lease is lost. Call `Release` to see errors.
+  // Releases the lock, unless its lease is lost. If that fails, it detaches the lease, whose expiry then frees the
+  // lock. Call `Release` to see errors.
   ~Lock();
   Lock(const Lock&) = delete;
   Lock& operator=(const Lock&) = delete;
@@ -57,7 +58,7 @@ class Lock {
                                                bool waits, const CallOptions& options);
 
   Client& client_;
-  const std::stop_token lost_;
+  std::stop_source lost_;  // the lease's
   v1::Guard guard_;
   std::shared_ptr<void> claim_;  // null once released
 };

@@ -29,13 +29,13 @@ StatusOr<paxos::Origin> CheckBackup(const std::string& file) {
 }
 
 Status RestoreStore(const ServerOptions& server, const std::string& owner, const std::string& file,
-                    paxos::FileSystem& files) {
+                    uint64_t revision_min, paxos::FileSystem& files) {
   ASSIGN_OR_RETURN(const std::unique_ptr<BackupFileReader> reader, BackupFileReader::Open(file));
   ASSIGN_OR_RETURN(const std::unique_ptr<kv::StoreHome> home,
                    kv::StoreHome::Open(files, StorePath(server.data), server.store));
   ASSIGN_OR_RETURN(const std::unique_ptr<kv::StateMachine> machine,
                    kv::StateMachine::Open(*home, owner, server.memory));
-  kv::RestoredState restored(*home, *machine, reader->head());
+  kv::RestoredState restored(*home, *machine, reader->head(), revision_min);
   for (;;) {
     ASSIGN_OR_RETURN(const std::optional<v1::BackupChanges> changes, reader->Next());
     if (!changes.has_value()) break;
@@ -75,11 +75,13 @@ StatusOr<std::unique_ptr<paxos::FileLock>> BeginRestoring(const std::string& dat
 
 StatusOr<std::string> RestoreBackup(const ServerOptions& server, const InitOptions& init, const std::string& file,
                                     paxos::FileSystem& files) {
-  ASSIGN_OR_RETURN(const paxos::Origin origin, CheckBackup(file));
+  ASSIGN_OR_RETURN(paxos::Origin origin, CheckBackup(file));
+  // Nodes with different minimums have different states, and must not form a cluster.
+  origin.checksum ^= init.revision_min;
   ASSIGN_OR_RETURN(const paxos::LogIdentity identity, FoundingIdentity(server, init, origin));
   ASSIGN_OR_RETURN(const std::unique_ptr<paxos::FileLock> lock, BeginRestoring(server.data, files));
   Status restored = FormatDataDirectory(server.data, identity, files);
-  if (restored.ok()) restored = RestoreStore(server, paxos::EncodeOwner(identity), file, files);
+  if (restored.ok()) restored = RestoreStore(server, paxos::EncodeOwner(identity), file, init.revision_min, files);
   // What cannot be removed now is at the next attempt.
   if (!restored.ok() && !Clear(server.data, files).ok()) return restored;
   RETURN_IF_ERROR(EndRestoring(server.data, files));

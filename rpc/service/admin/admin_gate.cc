@@ -1,10 +1,9 @@
 #include "rpc/service/admin/admin_gate.h"
 
-#include <algorithm>
-#include <chrono>
 #include <utility>
 
 #include "rpc/service/auth/audit.h"
+#include "rpc/service/kv/commands.h"
 
 namespace decree::rpc {
 
@@ -40,10 +39,8 @@ void AdminGate::Serve(const CallPtr<v1::ReadBackupRequest, v1::ReadBackupRespons
 void AdminGate::Serve(const CallPtr<v1::JumpRevisionRequest, v1::JumpRevisionResponse>& call) {
   access_.Require(call, NeedsRoot(), [this, call] {
     const auto audited = Audited(access_, call, "jump-revision");
-    const auto since_1970 = std::chrono::system_clock::now().time_since_epoch();
-    v1::Command command;
-    command.mutable_jump()->set_clock_us(std::max<int64_t>(since_1970 / std::chrono::microseconds(1), 0));
-    command.mutable_jump()->set_revision_min(call->request().revision_min());
+    v1::Command command = GuardedCommandFor(call->request());
+    SetJump(kv_.leadership().Level(), call->request().revision_min(), command);
     kv_.Write(audited, std::move(command), /*no_forwarding=*/false, [audited](const WriteEnd& end) {
       if (end.failure.has_value()) return audited->Fail(*end.failure);
       audited->response().set_revision(end.result.revision());

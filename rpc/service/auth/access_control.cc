@@ -5,12 +5,11 @@
 
 #include "kv/auth/auth_changes.h"
 #include "kv/transaction_shape.h"
+#include "paxos/base/planted_bug.h"
 #include "rpc/service/auth/auth_errors.h"
 
 namespace decree::rpc {
 namespace {
-
-constexpr size_t kVerifiedTokensMax = 4096;
 
 std::vector<uint64_t> LeasesNamedBy(const v1::Command& command) {
   std::vector<uint64_t> leases;
@@ -62,17 +61,12 @@ v1::Principal AccessControl::PrincipalOf(const CallerIdentity& identity) {
     principal.set_user(identity.user.substr(0, kv::kAuthNameBytesMax + 1));
     return principal;
   }
-  const std::string& key = table().state().token_key();
-  if (verified_key_ != key || verified_.size() > kVerifiedTokensMax) verified_.clear();
-  verified_key_ = key;
-  auto known = verified_.find(identity.token);
-  if (known == verified_.end() && identity.token.size() < kTokenBytesMax) {
-    if (std::optional<TokenClaims> claims = VerifyToken(identity.token, key))
-      known = verified_.emplace(identity.token, *std::move(claims)).first;
-  }
-  const bool is_valid = known != verified_.end() && identity.presented_at < known->second.expiry;
-  if (is_valid) principal.set_user(known->second.user);
-  principal.set_generation(is_valid ? known->second.generation : kv::kInvalidGeneration);
+  const TokenClaims* const claims = identity.token.size() < kTokenBytesMax
+                                        ? tokens_.Use(identity.token, table().state().token_key(),
+                                                      identity.presented_at, std::chrono::system_clock::now())
+                                        : nullptr;
+  if (claims != nullptr) principal.set_user(claims->user);
+  principal.set_generation(claims != nullptr ? claims->generation : kv::kInvalidGeneration);
   return principal;
 }
 
@@ -83,23 +77,26 @@ std::string AccessControl::NameOf(const CallerIdentity& identity) {
 
 std::optional<Failure> AccessControl::FindDenial(const CallerIdentity& identity, const RightsCheck& check) {
   if (!is_enabled()) return std::nullopt;
+  if (!leadership_.KnowsRights() && !IsPlanted(PlantedBug::kUnknownRightsAllow)) return leadership_.RightsUnknown();
   const v1::Principal principal = PrincipalOf(identity);
   const kv::Denial denial = check(kv::Rights(table(), principal));
   return denial == kv::Denial::kNone ? std::nullopt : std::optional(DenialOf(denial, principal.user()));
 }
 
-void AccessControl::Refresh(Duration time_left, const std::function<void(const std::optional<Failure>&)>& done) {
-  const ReadRequest barrier{.time_left = std::min<Duration>(time_left, Seconds(60))};
+void AccessControl::Refresh(Duration time_left, const std::function<void(const std::optional<Failure>&)>& done,
+                            const Requester* requester) {
+  const ReadRequest barrier{.time_left = std::min<Duration>(time_left, Seconds(60)), .requester = requester};
   if (reader_.MayReadNow(barrier).has_value()) return done(std::nullopt);
   reader_.Start(barrier, [done](const std::optional<Failure>& failure, const Assurance&) { done(failure); });
 }
 
 void AccessControl::AfterRefresh(const AnyCallPtr& call, const Then& then) {
-  Refresh(call->TimeLeft(), [call, then](std::optional<Failure> failure) {
+  const auto done = [call, then](std::optional<Failure> failure) {
     if (!failure.has_value()) return then();
     failure->SetVerdict("");  // The request may not be a read.
     call->Fail(*failure);
-  });
+  };
+  Refresh(call->TimeLeft(), done, call.get());
 }
 
 void AccessControl::Require(const AnyCallPtr& call, const RightsCheck& check, const Then& then) {
@@ -144,6 +141,7 @@ void AccessControl::RequireWrite(const AnyCallPtr& call, const std::shared_ptr<v
                                  const Then& then) {
   const auto check = [command](const kv::Rights& rights) { return rights.CheckCommand(*command); };
   Require(call, check, [this, call, command, then] {
+    if (!is_enabled()) return then();
     *command->mutable_principal() = PrincipalOf(call->Identity());
     const std::vector<uint64_t> leases = LeasesNamedBy(*command);
     leases.empty() ? then() : RequireLeases(call, kv::Right::kWrite, leases, then);

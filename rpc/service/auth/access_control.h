@@ -11,12 +11,11 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
 #include "kv/state_machine.h"
 #include "rpc/loop/executor.h"
-#include "rpc/service/auth/tokens.h"
+#include "rpc/service/auth/token_table.h"
 #include "rpc/service/call.h"
 #include "rpc/service/kv/reader.h"
 
@@ -41,8 +40,9 @@ class AccessControl {
       : machine_(machine), leadership_(leadership), reader_(reader), lookups_(lookups) {}
 
   const kv::AuthTable& table() const { return *machine_.auth(); }
-  bool is_enabled() const { return table().is_enabled(); }
-  // Valid until the next slot is applied.
+  // Whether requests need a check. A node that does not know the rights yet denies them all.
+  bool is_enabled() const { return table().is_enabled() || !leadership_.KnowsRights(); }
+  // Valid until the next slot is applied. Only for a state that is known to be current.
   kv::Rights RightsOf(const CallerIdentity& identity) { return {table(), PrincipalOf(identity)}; }
   v1::Principal PrincipalOf(const CallerIdentity& identity);
   // The user for the log: the authenticated one, else the certificate's name, else empty.
@@ -66,7 +66,11 @@ class AccessControl {
   void RequireWrite(const AnyCallPtr& call, const std::shared_ptr<v1::Command>& command, const Then& then);
 
   // Calls `done` once the state has every acknowledged change, or with the reason why it has not.
-  void Refresh(Duration time_left, const std::function<void(const std::optional<Failure>&)>& done);
+  // `requester`: see `ReadRequest`.
+  void Refresh(Duration time_left, const std::function<void(const std::optional<Failure>&)>& done,
+               const Requester* requester = nullptr);
+  // See `TokenTable::SetLifetime`.
+  void ExtendTokensInUse(Duration lifetime) { tokens_.SetLifetime(lifetime); }
 
  private:
   void CheckLeases(const AnyCallPtr& call, kv::Right right, const std::vector<uint64_t>& leases, const Then& then);
@@ -76,8 +80,7 @@ class AccessControl {
   const Leadership& leadership_;
   Reader& reader_;
   Executor& lookups_;
-  std::string verified_key_;
-  std::unordered_map<std::string, TokenClaims> verified_;  // by token; saves an HMAC per request
+  TokenTable tokens_;
 };
 
 }  // namespace decree::rpc

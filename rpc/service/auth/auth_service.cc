@@ -9,6 +9,7 @@
 #include "rpc/service/auth/auth_errors.h"
 #include "rpc/service/auth/passwords.h"
 #include "rpc/service/kv/answers.h"
+#include "rpc/service/kv/commands.h"
 
 namespace decree::rpc {
 namespace {
@@ -23,6 +24,7 @@ v1::AuthOperation OperationOf(const v1::ChangeAuthRequest& request) {
   v1::AuthOperation operation;
   *operation.mutable_change() = request;
   operation.mutable_change()->clear_password();
+  operation.mutable_change()->clear_guard();
   operation.DiscardUnknownFields();
   if (request.action() == v1::ChangeAuthRequest::ACTION_ENABLE) operation.set_token_key(NewTokenKey());
   return operation;
@@ -41,8 +43,12 @@ std::string AuditActionOf(const v1::ChangeAuthRequest& request) {
   std::string action = absl::AsciiStrToLower(name.substr(name.find('_') + 1));
   std::ranges::replace(action, '_', '-');
   if (request.action() <= v1::ChangeAuthRequest::ACTION_DISABLE) action += "-authentication";
-  if (!request.user().empty()) action += StrCat(" user=\"", request.user(), "\"");
-  if (!request.role().empty()) action += StrCat(" role=\"", request.role(), "\"");
+  if (!request.user().empty()) action += " user=" + QuotedName(request.user());
+  if (!request.role().empty()) action += " role=" + QuotedName(request.role());
+  const v1::Permission& permission = request.permission();
+  if (permission.read() || permission.write())
+    action += StrCat(" right=", permission.read() ? "read" : "", permission.write() ? "write" : "");
+  if (request.has_permission()) action += permission.key().empty() ? " on=range" : " on=key";
   return action;
 }
 
@@ -58,6 +64,7 @@ AuthService::AuthService(Scheduler& loop, KvService& kv, Executor& hashing, Auth
       warnings_(std::move(warnings)),
       recovery_hash_(
           options_.recovery_password.empty() ? "" : HashPassword(options_.recovery_password, options_.password_cost)) {
+  if (options_.extends_tokens) access_.ExtendTokensInUse(options_.token_ttl);
   LOG_IF(WARNING, !recovery_hash_.empty())
       << "this node accepts a recovery password for root; remove --recovery-password-file after use";
 }
@@ -86,6 +93,7 @@ void AuthService::Serve(const LoginCall& call) {
   // Without a quorum the local state decides, so that stale reads and the repair of alarms remain possible.
   access_.Refresh(*time_left / 3, [this, call](const std::optional<Failure>& failure) {
     if (failure.has_value() && !kv_.leadership().MayServe()) return call->Fail(*failure);
+    if (!kv_.leadership().KnowsRights()) return call->Fail(kv_.leadership().RightsUnknown());
     if (access_.is_enabled()) return Verify(call);
     call->Fail(WithReason(NotExecuted(absl::StatusCode::kFailedPrecondition, "authentication is not enabled"),
                           v1::ErrorDetail::REASON_AUTH_DISABLED));
@@ -96,7 +104,7 @@ void AuthService::Verify(const LoginCall& call) {
   const std::string& name = call->request().user();
   const v1::StoredUser* const found = access_.table().FindUser(name);
   const v1::StoredUser user = found != nullptr ? *found : v1::StoredUser();
-  const std::string attempts = StrCat(ClientOf(call->caller()), " ", Printable(name, kv::kAuthNameBytesMax));
+  const std::string attempts = StrCat(ClientOf(call->caller()), " ", name.substr(0, kv::kAuthNameBytesMax + 1));
   const auto admit = [this, call, attempts] {
     if (failed_logins_.Admit(attempts, loop_.Now())) return true;
     Failure failure = Overloaded("too many wrong passwords for this user from this address; wait a second");
@@ -116,8 +124,7 @@ void AuthService::Verify(const LoginCall& call) {
       return IssueToken(call, user.generation());
     }
     // An unknown name may be a password that was typed into the wrong field.
-    LOG_EVERY_T(WARNING, 1) << "a login failed: user=\"" << Printable(user.name(), kv::kAuthNameBytesMax)
-                            << "\" from=" << call->caller();
+    LOG_EVERY_T(WARNING, 1) << "a login failed: user=" << QuotedName(user.name()) << " from=" << call->caller();
     call->Fail(WrongPassword());
   });
 }
@@ -127,7 +134,9 @@ void AuthService::IssueToken(const LoginCall& call, uint64_t generation) {
     const std::string& key = access_.table().state().token_key();
     if (key.empty()) return call->Fail(AskAnother("this node does not have the key for tokens yet"));
     const auto expiry = std::chrono::ceil<std::chrono::seconds>(std::chrono::system_clock::now() + options_.token_ttl);
-    call->response().set_token(SignToken({call->request().user(), generation, expiry}, key));
+    // Such clients do not log in again.
+    const bool is_sliding = options_.extends_tokens && call->Identity().never_retries;
+    call->response().set_token(SignToken({call->request().user(), generation, expiry, is_sliding}, key));
     kv_.FillOwnHeader(*call->response().mutable_header());
     call->Finish();
   };
@@ -137,7 +146,7 @@ void AuthService::IssueToken(const LoginCall& call, uint64_t generation) {
   operation.set_token_key(NewTokenKey());
   Write(MakeSubCall<v1::ChangeAuthResponse>(SystemCallerFor(*call), v1::ChangeAuthRequest(), nullptr,
                                             [call](const Failure& failure) { call->Fail(failure); }),
-        operation, issue);
+        {}, operation, issue);
 }
 
 // ---- Users and roles ----
@@ -199,7 +208,9 @@ void AuthService::Change(const ChangeCall& call) {
     }
     call->Finish();
   };
-  const auto write = [this, call, operation, finish] { Write(call, *operation, finish); };
+  const auto write = [this, call, operation, finish] {
+    Write(call, GuardedCommandFor(call->request()), *operation, finish);
+  };
   if (!call->request().has_password()) return write();
   const auto hash = [operation, password = call->request().password(), cost = options_.password_cost] {
     operation->set_password_hash(HashPassword(password, cost));
@@ -208,8 +219,8 @@ void AuthService::Change(const ChangeCall& call) {
       call, [] { return true; }, hash, write);
 }
 
-void AuthService::Write(const AnyCallPtr& call, const v1::AuthOperation& operation, const std::function<void()>& then) {
-  v1::Command command;
+void AuthService::Write(const AnyCallPtr& call, v1::Command command, const v1::AuthOperation& operation,
+                        const std::function<void()>& then) {
   *command.mutable_auth() = operation;
   kv_.Write(call, std::move(command), /*no_forwarding=*/false, [this, call, then](const WriteEnd& end) {
     if (end.failure.has_value()) return call->Fail(*end.failure);

@@ -36,7 +36,8 @@ class AuthService {
   void List(const GetCall& call);
   void Change(const ChangeCall& call);
   // Applies the operation, and calls `then` once this node has it too, or has waited for that in vain.
-  void Write(const AnyCallPtr& call, const v1::AuthOperation& operation, const std::function<void()>& then);
+  void Write(const AnyCallPtr& call, v1::Command command, const v1::AuthOperation& operation,
+             const std::function<void()>& then);
   // Runs `hash` outside the loop when the client's turn comes, and then `done`, unless `admit` returns false or the
   // call has timed out.
   void RunHashing(const AnyCallPtr& call, const std::function<bool()>& admit, const std::function<void()>& hash,

@@ -35,12 +35,15 @@ std::string SignToken(const TokenClaims& claims, const std::string& key) {
   PutU64(bytes, claims.generation);
   PutU64(bytes, claims.expiry.time_since_epoch().count());
   PutString(bytes, claims.user);
+  if (claims.is_sliding) PutU32(bytes, 1);
   return absl::WebSafeBase64Escape(SignatureOf(bytes, key) + bytes);
 }
 
 std::optional<TokenClaims> VerifyToken(const std::string& token, const std::string& key) {
   std::string bytes;
   if (key.empty() || !absl::WebSafeBase64Unescape(token, &bytes) || bytes.size() < kSignatureBytes) return std::nullopt;
+  // Other spellings of one token could fill the table of tokens.
+  if (absl::WebSafeBase64Escape(bytes) != token) return std::nullopt;
   const std::string_view signed_part = std::string_view(bytes).substr(kSignatureBytes);
   if (CRYPTO_memcmp(SignatureOf(signed_part, key).data(), bytes.data(), kSignatureBytes) != 0) return std::nullopt;
   ByteReader reader(signed_part);
@@ -48,6 +51,7 @@ std::optional<TokenClaims> VerifyToken(const std::string& token, const std::stri
   claims.generation = reader.U64();
   claims.expiry = std::chrono::sys_seconds(std::chrono::seconds(reader.U64()));
   claims.user = reader.String();
+  claims.is_sliding = !reader.AtEnd() && reader.U32() == 1;
   return claims;
 }
 

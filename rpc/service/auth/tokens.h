@@ -13,6 +13,7 @@ struct TokenClaims {
   std::string user;
   uint64_t generation = 0;
   std::chrono::sys_seconds expiry;
+  bool is_sliding = false;  // Nodes extend it while it is in use; those before 0.12.0 do not.
 };
 
 std::string NewTokenKey();

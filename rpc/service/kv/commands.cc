@@ -16,12 +16,8 @@ namespace decree::rpc {
 namespace {
 
 v1::Command UnnumberedCommandFor(const v1::RequestHeader& header) {
-  v1::Command command;
+  v1::Command command = GuardedCommandFor(header);
   command.set_session(header.session());
-  if (header.has_guard()) {
-    command.mutable_guard()->set_key(header.guard().key());
-    command.mutable_guard()->set_create_revision(header.guard().create_revision());
-  }
   return command;
 }
 
@@ -280,7 +276,17 @@ v1::Command MakeCommand(v1::OutcomeRequest& request) {
   return command;
 }
 
+void SetJump(uint32_t level, uint64_t revision_min, v1::Command& command) {
+  const auto since_1970 = std::chrono::system_clock::now().time_since_epoch();
+  v1::JumpOperation& jump = *command.mutable_jump();
+  jump.set_clock_us(std::max<int64_t>(since_1970 / std::chrono::microseconds(1), 0));
+  jump.set_revision_min(revision_min);
+  jump.set_is_short(level >= paxos::kShortJumpsLevel);
+}
+
 uint32_t LevelOf(const v1::Command& command) {
+  if (command.jump().is_short() || (command.has_guard() && kv::IsAdministrative(command)))
+    return paxos::kShortJumpsLevel;
   if (command.has_principal()) return paxos::kUsersLevel;
   uint32_t level = std::max(LevelOfOperation(command), command.has_guard() ? paxos::kGuardsLevel : 0);
   kv::VisitParts(
@@ -290,8 +296,8 @@ uint32_t LevelOf(const v1::Command& command) {
 }
 
 Status Check(const v1::Command& command) {
-  if (command.has_guard() && !kv::DoesSomethingToKeys(command)) {
-    return absl::InvalidArgumentError("only writes of keys can have a guard; leave it out");
+  if (command.has_guard() && !kv::DoesSomethingToKeys(command) && !kv::IsAdministrative(command)) {
+    return absl::InvalidArgumentError("only writes can have a guard; leave it out");
   }
   switch (command.operation_case()) {
     case v1::Command::kOpenSession:
@@ -299,7 +305,7 @@ Status Check(const v1::Command& command) {
       if (command.session() == 0) return OkStatus();
       return absl::InvalidArgumentError("a session's id is given to it, not chosen; leave it out");
     case v1::Command::kCompact:
-      if (command.session() == 0) return OkStatus();
+      if (command.session() == 0) return kv::CheckCommand(command);
       return absl::InvalidArgumentError("a compaction belongs to no session; leave it out");
     case v1::Command::kJump:
       if (command.jump().revision_min() != 0) return kv::CheckCommand(command);

@@ -51,4 +51,17 @@ Status Check(const v1::OutcomeRequest& request);
 // Whether the mode is known, and `freshness` suits it.
 Status CheckReadMode(v1::ReadMode read, const v1::Freshness& freshness);
 
+// A command without an operation yet, with the guard of a request or of its header.
+template <typename Request>
+v1::Command GuardedCommandFor(const Request& request) {
+  v1::Command command;
+  if (!request.has_guard()) return command;
+  command.mutable_guard()->set_key(request.guard().key());
+  command.mutable_guard()->set_create_revision(request.guard().create_revision());
+  return command;
+}
+
+// Makes `command` a revision jump at the present time, in the form that this feature level has.
+void SetJump(uint32_t level, uint64_t revision_min, v1::Command& command);
+
 }  // namespace decree::rpc

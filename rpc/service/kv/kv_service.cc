@@ -75,9 +75,11 @@ void KvService::Close() {
   room_.TryAll();
 }
 
-bool KvService::IsReady() const {
-  return has_seen_leader_ && leadership_.MayServe() && !leadership_.LacksUsableStore() && leadership_.MayHelpSoon() &&
-         !leadership_.IsJumpPending();
+bool KvService::IsReady() const { return has_seen_leader_ && leadership_.FollowsLog() && leadership_.MayHelpSoon(); }
+
+uint64_t KvService::NewestRevision() const {
+  const uint64_t applied = machine_.state().revision;
+  return acknowledged_ > applied && leadership_.FollowsLog() && leadership_.MayHelpSoon() ? acknowledged_ : applied;
 }
 
 std::vector<std::string> KvService::Problems() const {
@@ -139,7 +141,7 @@ void KvService::WhenBegun(const AnyCallPtr& call, std::function<void()> then) {
   const std::optional<Duration> time_left = LetIn(*call, OkStatus());
   if (!time_left.has_value()) return;
   // The cluster has begun, and has its id, by the time that a read may be served.
-  reader_.Start({.time_left = *time_left},
+  reader_.Start({.time_left = *time_left, .requester = call.get()},
                 [this, call, then = std::move(then)](const std::optional<Failure>& failure, const Assurance&) {
                   failure.has_value() ? call->Fail(leadership_.NoLeader(kNotCarriedOut)) : then();
                 });
@@ -163,11 +165,14 @@ void KvService::Write(const AnyCallPtr& call, v1::Command command, bool no_forwa
   const std::optional<Duration> time_left = LetIn(*call, Check(command));
   if (!time_left.has_value()) return;
   const std::optional<Duration> wait_in_stream = call->WaitInStream();
+  const CallerIdentity identity = call->Identity();
   WriteOptions options{.no_forwarding = no_forwarding,
                        .time_left = *time_left,
                        .waited = wait_in_stream.value_or(Duration::zero()),
                        .origin = call->origin(),
                        .is_single = !wait_in_stream.has_value(),
+                       .never_retries = identity.never_retries,
+                       .waits_for_leader = identity.WaitsForLeader(),
                        .requester = call.get()};
   if (!access_.is_enabled()) return writer_.Start(command, call->caller(), options, std::move(done));
   const auto write = std::make_shared<v1::Command>(std::move(command));
@@ -200,7 +205,7 @@ void KvService::FinishTelling(const CallPtr<Request, Response>& call, const v1::
   if (HasRecords(result)) return TellWhenRoom(call, result);
   RARE_CASE("a write's previous record has not come here yet");
   // Whatever may be read now by a linearizable read includes the records. If nothing may, they are omitted.
-  reader_.Start({.time_left = call->answer_by() - loop_.Now()},
+  reader_.Start({.time_left = call->answer_by() - loop_.Now(), .requester = call.get()},
                 [this, call, result](const std::optional<Failure>&, const Assurance&) { TellWhenRoom(call, result); });
 }
 
@@ -290,7 +295,8 @@ void KvService::ServeRead(const CallPtr<Request, Response>& call, const Status& 
   call->trace().read = v1::ReadMode_IsValid(request.read()) ? request.read() : v1::READ_MODE_LINEARIZABLE;
   const std::optional<Duration> time_left = LetIn(*call, check);
   if (!time_left.has_value()) return;
-  const ReadRequest read = ReadRequest::Of(request.read(), request.freshness(), MayForward(request), *time_left);
+  ReadRequest read = ReadRequest::Of(request.read(), request.freshness(), MayForward(request), *time_left);
+  read.requester = call.get();
   if (!access_.FindDenial(*call, check_rights).has_value()) return WhenFresh(read, call, std::move(answer));
   access_.RequireCurrent(call, check_rights, [this, read, call, answer] { WhenFresh(read, call, answer); });
 }
@@ -298,7 +304,7 @@ void KvService::ServeRead(const CallPtr<Request, Response>& call, const Status& 
 void KvService::WhenLinearizable(const AnyCallPtr& call, std::function<void()> read) {
   const std::optional<Duration> time_left = LetIn(*call, OkStatus());
   if (!time_left.has_value()) return;
-  reader_.Start({.time_left = *time_left},
+  reader_.Start({.time_left = *time_left, .requester = call.get()},
                 [call, read = std::move(read)](const std::optional<Failure>& failure, const Assurance&) {
                   failure.has_value() ? call->Fail(*failure) : read();
                 });

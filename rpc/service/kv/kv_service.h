@@ -85,7 +85,8 @@ class KvService {
   // For an answer from this node's state as it is now.
   void FillOwnHeader(v1::ResponseHeader& header) const;
   // The newest revision that this node has applied or acknowledged. A follower acknowledges a write before applying it.
-  uint64_t NewestRevision() const { return std::max(machine_.state().revision, acknowledged_); }
+  // A node that cannot catch up counts only what it has applied.
+  uint64_t NewestRevision() const;
   const Leadership& leadership() const { return leadership_; }
   Writer& writer() { return writer_; }
   AccessControl& access() { return access_; }

@@ -18,7 +18,9 @@ NodeId Leadership::LiveLeader() const {
   return replica().IsLeaderSilent(loop_.Now()) ? paxos::kNoNode : replica().leader();
 }
 
-bool Leadership::MayHelpSoon() const { return !replica().is_halted() && !replica().IsCutOff(loop_.Now()); }
+bool Leadership::MayHelpSoon(Duration grace) const {
+  return !replica().is_halted() && !replica().IsCutOff(loop_.Now() - grace);
+}
 
 bool Leadership::LacksUsableStore() const {
   return (replica().takes_part() && !MayServe()) || (!IsOwn() && replica().IsHeldBackByDisk());
@@ -37,7 +39,8 @@ Failure Leadership::WithLeader(Failure failure) const {
 }
 
 Failure Leadership::NotLeading(const char* verdict) const {
-  return NotExecuted(StatusCode::kUnavailable, StrCat(Name(), " does not lead"), verdict);
+  return WithReason(NotExecuted(StatusCode::kUnavailable, StrCat(Name(), " does not lead"), verdict),
+                    v1::ErrorDetail::REASON_NOT_LEADER);
 }
 
 std::string Leadership::WhyNoLeader() const {
@@ -144,8 +147,15 @@ Failure Leadership::DiskFull(paxos::Room needed) const {
   return failure;
 }
 
-Failure Leadership::DiskHangs() const {
-  return AskAnother(StrCat("the disk of ", Name(), " does not answer; ask another node"), kNotServed);
+Failure Leadership::Stalled(const char* verdict) const {
+  return AskAnother(node_.IsLogHanging() ? StrCat("the disk of ", Name(), " does not respond; use another node")
+                                         : StrCat(Name(), " is several seconds behind the log; use another node"),
+                    verdict);
+}
+
+Failure Leadership::RightsUnknown() const {
+  return AskAnother(
+      StrCat(Name(), " is catching up, and does not know the current users and roles yet; use another node"));
 }
 
 Failure Leadership::Closing() const {

@@ -12,10 +12,13 @@
 
 namespace decree::rpc {
 
+// How long the open streams of clients that never retry stay at a node without a quorum.
+inline constexpr Duration kStreamGrace = Seconds(3);
+
 class Leadership {
  public:
   // All references must outlive this object.
-  Leadership(const Scheduler& loop, const paxos::Node& node, const RestoreJump& jump)
+  Leadership(Scheduler& loop, const paxos::Node& node, const RestoreJump& jump)
       : loop_(loop), node_(node), jump_(jump) {}
 
   bool IsOwn() const { return replica().role() == paxos::Role::kLeader; }
@@ -33,7 +36,16 @@ class Leadership {
   // The same, but kNoNode also if that leader may be gone.
   paxos::NodeId LiveLeader() const;
   // Whether this node may soon be able to serve what it cannot serve now.
-  bool MayHelpSoon() const;
+  // A loss of the quorum counts only after `grace`.
+  bool MayHelpSoon(Duration grace = Duration::zero()) const;
+  // See `Replica::IsStalled`.
+  bool IsStalled() const { return replica().IsStalled(loop_.RoughlyNow()); }
+  // Whether the state has every change of rights that this node has ever applied, and those from before it joined.
+  bool KnowsRights() const { return replica().learner().has_state() && node_.HasAppliedAdmission(); }
+  // Whether the state keeps up with what this node knows to be chosen. Readiness, watches and lock waits need that.
+  bool FollowsLog() const {
+    return MayServe() && KnowsRights() && !LacksUsableStore() && !IsStalled() && !IsJumpPending();
+  }
   // False until the node is admitted to the cluster. Before that, its state is not even a stale one.
   bool MayServe() const { return replica().may_serve(); }
   // The feature level that is known to be chosen. It holds for whatever is proposed from now on, by any node.
@@ -69,14 +81,15 @@ class Leadership {
   Failure Alarm() const;
   // The error for a write that the disks of a quorum have no room for.
   Failure DiskFull(paxos::Room needed) const;
-  Failure DiskHangs() const;
+  Failure Stalled(const char* verdict) const;
+  Failure RightsUnknown() const;
   Failure Closing() const;
 
  private:
   const paxos::Replica& replica() const { return node_.replica(); }
   std::string WhyNoLeader() const;
 
-  const Scheduler& loop_;
+  Scheduler& loop_;
   const paxos::Node& node_;
   const RestoreJump& jump_;
   mutable uint64_t cluster_id_ = 0;  // It never changes once it is known.

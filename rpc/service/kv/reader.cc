@@ -84,8 +84,8 @@ class Reader::Read : public std::enable_shared_from_this<Read> {
 
  private:
   void AskLeader() {
-    if (reader_.node_.IsLogHanging()) return Fail(leadership_.DiskHangs());
     if (leadership_.LacksUsableStore() && !behind_.has_value()) return Fail(leadership_.NoUsableStore(kNotServed));
+    if (leadership_.IsStalled()) return behind_.has_value() ? GiveUp() : Fail(leadership_.Stalled(kNotServed));
     if (leadership_.LiveLeader() == paxos::kNoNode || leadership_.IsJumpPending()) return WaitForLeader();
     if (!request_.may_ask && leadership_.Leader() != leadership_.self()) {
       return behind_.has_value() ? WaitForLeader() : Fail(leadership_.NotLeading(""));
@@ -117,11 +117,22 @@ class Reader::Read : public std::enable_shared_from_this<Read> {
     const Time now = reader_.loop_.Now();
     waits_since_ = std::min(waits_since_, now);
     const bool has_waited = now - waits_since_ >= reader_.room_.patience();
-    if (has_waited || !leadership_.MayHelpSoon()) return GiveUp();
+    if ((has_waited || !leadership_.MayHelpSoon()) && !WaitsForLeader()) return GiveUp();
     reader_.room_.Enter([self = shared_from_this()] { self->Try(); });
   }
 
+  bool WaitsForLeader() const {
+    const Requester* const requester = request_.requester;
+    return requester != nullptr && !IsLocal(request_.demand.mode) && !requester->IsGone() &&
+           !reader_.node_.replica().is_halted() && requester->Identity().WaitsForLeader();
+  }
+
   void GiveUp() {
+    // Such a caller has no tokens. The revision is this node's own addition to a read that must work without a quorum.
+    if (behind_.has_value() && leadership_.MayServe() && request_.requester != nullptr &&
+        request_.requester->Identity().never_retries) {
+      return End(std::nullopt, {.mode = v1::READ_MODE_STALE});
+    }
     Fail(behind_.has_value() ? leadership_.Behind(reader_.revision(), request_.demand.revision)
                              : leadership_.NotConfirmed());
   }

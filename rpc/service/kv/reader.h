@@ -14,6 +14,7 @@
 #include "paxos/node/node.h"
 #include "rpc/common/failure.h"
 #include "rpc/loop/scheduler.h"
+#include "rpc/service/call.h"
 #include "rpc/service/kv/freshness.h"
 #include "rpc/service/kv/leadership.h"
 #include "rpc/service/kv/waiting_room.h"
@@ -28,6 +29,8 @@ struct ReadRequest {
   // If false, a follower does not ask the leader, but tells the client who leads.
   bool may_ask = true;
   Duration time_left;
+  // Decides whether the read waits for a leader. May be null, and must live as long as the read's `done`.
+  const Requester* requester = nullptr;
 
   // `freshness` must have been checked.
   static ReadRequest Of(v1::ReadMode mode, const v1::Freshness& freshness, bool may_ask, Duration time_left);

@@ -26,6 +26,8 @@ void WaitingRoom::Enter(std::function<void()> try_again) {
 void WaitingRoom::TryAll() {
   // A request that has to wait longer enters again.
   for (const auto& try_again : std::exchange(waiting_, {})) try_again();
+  // Thousands may wait through an outage, and must not keep the node from its election.
+  if (!waiting_.empty()) retry_timer_.Set(loop_.Now() + kRetryAfter * (1 + std::ssize(waiting_) / 1000));
 }
 
 Time AnswerBy(Time now, Duration time_left) {

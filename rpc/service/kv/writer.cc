@@ -70,7 +70,9 @@ class Writer::Write final : public WriteLine::Job, public std::enable_shared_fro
         claim_{.origin = options.origin,
                .may_be_shed = options.is_single && !InSession() && IsSmall(),
                .weight = command_->size() + kWeightOfEach},
-        waited_before_(options.waited) {}
+        waited_before_(options.waited),
+        // The node that has forwarded a write decides by itself how long to wait.
+        awaits_outcome_(!InSession() && (options.never_retries || options.was_forwarded)) {}
 
   const RequestId& id() const { return id_; }
   // Whether the command is the same request.
@@ -176,14 +178,15 @@ class Writer::Write final : public WriteLine::Job, public std::enable_shared_fro
     Shed("newer ones go first");
   }
 
+  static bool IsGone(const Waiter& waiter) {
+    return waiter.options.requester != nullptr && waiter.options.requester->IsGone();
+  }
+
   // Ends the write if it would be carried out for nobody.
   bool IsDroppedAt(Time now, bool is_crowded) {
     turn_ = now;
     give_up_at_ = LastDeadline();
-    const auto is_gone = [](const Waiter& waiter) {
-      return waiter.options.requester != nullptr && waiter.options.requester->IsGone();
-    };
-    if (std::all_of(waiters_.begin(), waiters_.end(), is_gone)) {
+    if (std::ranges::all_of(waiters_, IsGone)) {
       RARE_CASE("a write was dropped because its client had gone");
       writer_.counts_.set_abandoned(writer_.counts_.abandoned() + 1);
       Fail(NotExecuted(StatusCode::kCancelled, "the call was cancelled", kNotCarriedOut));
@@ -226,7 +229,7 @@ class Writer::Write final : public WriteLine::Job, public std::enable_shared_fro
     writer_.proposed_weight_ += claim_.weight;
     writer_.node_.Propose(
         command_, give_up_at_, [self = shared_from_this()](ProposalEnd end) { self->OnProposalEnd(std::move(end)); },
-        needed_);
+        needed_, awaits_outcome_);
   }
 
   void OnProposalEnd(ProposalEnd end) {
@@ -286,7 +289,7 @@ class Writer::Write final : public WriteLine::Job, public std::enable_shared_fro
     number_ = writer_.forwarder_.Forward(
         leader, command_, give_up_at_,
         [self = shared_from_this()](ForwardEnd end) { self->OnForwarded(std::move(end)); }, Forwarder::Kind::kCommand,
-        {.origin = claim_.origin, .may_be_shed = claim_.may_be_shed});
+        {.origin = claim_.origin, .may_be_shed = claim_.may_be_shed, .awaits_outcome = awaits_outcome_});
   }
 
   void OnForwarded(ForwardEnd end) {
@@ -351,7 +354,11 @@ class Writer::Write final : public WriteLine::Job, public std::enable_shared_fro
     const Time now = writer_.loop_.Now();
     waits_since_ = std::min(waits_since_, now);
     const bool has_waited = now - waits_since_ >= writer_.room_.patience();
-    if (has_waited || !writer_.leadership_.MayHelpSoon()) return Fail(writer_.leadership_.NoLeader(kNotCarriedOut));
+    const auto waits = [](const Waiter& waiter) { return waiter.options.waits_for_leader && !IsGone(waiter); };
+    const bool keeps_waiting = std::ranges::any_of(waiters_, waits) && !writer_.node_.replica().is_halted();
+    if (!keeps_waiting && (has_waited || !writer_.leadership_.MayHelpSoon())) {
+      return Fail(writer_.leadership_.NoLeader(kNotCarriedOut));
+    }
     writer_.room_.Enter([self = shared_from_this()] { self->Try(); });
   }
 
@@ -484,6 +491,7 @@ class Writer::Write final : public WriteLine::Job, public std::enable_shared_fro
   const std::string client_;  // whose turn it takes, if there is such work
   const WriteLine::Claim claim_;
   const Duration waited_before_;  // it was admitted
+  const bool awaits_outcome_;     // also from a former leader
   FairLine::Ticket ticket_ = 0;
   std::optional<uint64_t> hash_;  // of the request
   std::list<Waiter> waiters_;

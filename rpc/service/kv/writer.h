@@ -5,7 +5,7 @@
 //   at a follower       it waits in the same line, is forwarded, and the leader's result or failure is passed on
 //   without a leader    it waits for one, for as long as a change of leader may take
 //   with a full leader  it waits, and tries again
-//   without a quorum    the client is told at once to ask another node
+//   without a quorum    the client is told at once to ask another node, or waits if it would not retry
 //
 // The line (write_line.h) moves as fast as disks, peers and the state machine take writes. A write is dropped at its
 // turn if its client has gone, or would not have the answer in time.
@@ -60,6 +60,9 @@ struct WriteOptions {
   Origin origin;
   // Whether it is a call of its own, which has no place in an order.
   bool is_single = false;
+  // See `CallerIdentity`.
+  bool never_retries = false;
+  bool waits_for_leader = false;
   // Null if it is not known when the client goes. It must live as long as the write's `done`.
   const Requester* requester = nullptr;
 };

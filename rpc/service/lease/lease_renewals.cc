@@ -48,7 +48,11 @@ void LeaseRenewals::OnBatchEnd(const WriteEnd& end) {
     if (end.failure.has_value()) {
       // Repeating a renewal is harmless, so a failover need not reach the client.
       const bool is_lost = end.failure->detail.outcome() == v1::ErrorDetail::OUTCOME_UNKNOWN;
-      is_lost&& loop_.RoughlyNow() < call->answer_by() ? waiting_.push_back(call) : call->Fail(*end.failure);
+      const CallerIdentity identity = call->Identity();
+      const bool waits = end.failure->detail.no_leader() && identity.never_retries &&
+                         (identity.WaitsForLeader() || kv_.leadership().MayHelpSoon(kStreamGrace));
+      const bool repeats = (is_lost || waits) && loop_.RoughlyNow() < call->answer_by();
+      repeats ? waiting_.push_back(call) : call->Fail(*end.failure);
       continue;
     }
     FillHeader(end.node, {kv_.leadership().ClusterTag(), end.result.revision()}, end.result.store_epoch(),

@@ -15,13 +15,21 @@ void LeaseService::NoteLogTime() {
   if (std::exchange(log_time_, machine_.log_time()) != machine_.log_time()) log_time_seen_ = loop_.RoughlyNow();
 }
 
-void LeaseService::Describe(uint64_t lease, const kv::LeaseRecord& record, v1::LeaseInfo& info) {
+paxos::LogTime LeaseService::EstimateLogTime() {
   NoteLogTime();
   // A longer pause in the log means that there was no leader, and log time stood still.
-  const Duration since = std::clamp(loop_.RoughlyNow() - log_time_seen_, Duration::zero(), Seconds(1));
+  return log_time_.Plus(std::clamp(loop_.RoughlyNow() - log_time_seen_, Duration::zero(), Seconds(1)).count());
+}
+
+bool LeaseService::IsLive(uint64_t lease) {
+  const kv::LeaseRecord* const record = machine_.leases().Find(lease);
+  return record != nullptr && !record->IsOverdue(EstimateLogTime());
+}
+
+void LeaseService::Describe(uint64_t lease, const kv::LeaseRecord& record, v1::LeaseInfo& info) {
   info.set_lease(lease);
   info.set_ttl_ms(record.ttl_ms);
-  info.set_remaining_ms(record.RemainingMs(log_time_.Plus(since.count())));
+  info.set_remaining_ms(record.RemainingMs(EstimateLogTime()));
   info.set_key_count(record.keys);
 }
 

@@ -33,6 +33,9 @@ class LeaseService {
   // Runs `list` once the caller may see all leases, or fails the call.
   void WhenListable(const AnyCallPtr& call, const std::function<void()>& list);
 
+  // Whether the lease exists and is not overdue. Only for a state that is known to be current.
+  bool IsLive(uint64_t lease);
+
   void AfterTurn();
 
  private:
@@ -40,6 +43,7 @@ class LeaseService {
   void WhenReadable(const AnyCallPtr& call, Budget::Size size, const RightsCheck& check,
                     const std::function<void()>& read);
   void NoteLogTime();
+  paxos::LogTime EstimateLogTime();
   void Describe(uint64_t lease, const kv::LeaseRecord& record, v1::LeaseInfo& info);
 
   Scheduler& loop_;

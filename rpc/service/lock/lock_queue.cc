@@ -21,10 +21,11 @@ void LockQueue::Load(KvService& kv, WatchService& watches, const AnyCallPtr& cal
     if (is_closed_) return;
     for (v1::KeyValue& record : *page.mutable_kvs()) Set(std::move(record));
     if (!CheckSize(page.next().empty())) return;
-    session_ = watches.Open(client, {.is_system = true}, /*needs_quorum=*/true, *this);
+    session_ = watches.Open(client, {.is_system = true}, /*needs_quorum=*/false, *this);
     const WatchSpec spec{.filter = {.range = kv::KeyRange().WithPrefix(prefix_)}, .from = page.revision() + 1};
     if (const std::optional<Failure> failure = session_->Add(0, spec)) return Abort(*failure);
     for (const auto& [key, listener] : listeners_) changed_.insert(key);
+    if (!when_caught_up_.empty()) session_->RequestProgress();
     Publish(page.revision());
   };
   kv.Serve(
@@ -32,8 +33,21 @@ void LockQueue::Load(KvService& kv, WatchService& watches, const AnyCallPtr& cal
                                      [self = shared_from_this()](const Failure& failure) { self->Abort(failure); }));
 }
 
+void LockQueue::WhenCaughtUp(std::function<void()> then) {
+  if (is_closed_) return;
+  when_caught_up_.push_back(std::move(then));
+  if (session_ != nullptr) session_->RequestProgress();
+}
+
+void LockQueue::ReportCutOff() {
+  std::vector<ListenerPtr> all;
+  for (const auto& [key, listener] : listeners_) all.push_back(listener);
+  for (const ListenerPtr& listener : all) listener->OnCutOff();
+}
+
 void LockQueue::Close() {
   is_closed_ = true;
+  when_caught_up_.clear();
   if (session_ != nullptr) session_->Close();
   total_bytes_ -= std::exchange(bytes_, 0);
   records_.clear();
@@ -64,6 +78,9 @@ const v1::KeyValue* LockQueue::Find(const std::string& key) const {
 void LockQueue::Deliver(const WatchUpdate& update) {
   if (update.oldest != 0) return Abort(AskAnother("this node fell behind a compaction; try again"));
   const std::shared_ptr<LockQueue> self = shared_from_this();
+  if (update.id == WatchUpdate::kAllWatches) {
+    for (const std::function<void()>& then : std::exchange(when_caught_up_, {})) then();
+  }
   for (size_t i = 0; i < update.events.size() && !is_closed_; ++i) {
     const kv::RecordedChange& change = *update.events[i].change;
     const uint64_t revision = change.revision().main;

@@ -6,11 +6,13 @@
 //
 // Not thread-safe.
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "rpc/service/kv/kv_service.h"
 #include "rpc/service/watch/watch_service.h"
@@ -24,6 +26,8 @@ class LockQueue final : public WatchSink, public std::enable_shared_from_this<Lo
    public:
     virtual ~Listener() = default;
     virtual void OnChange() = 0;
+    // The node has lost its quorum. Called in every iteration of the event loop until it is back.
+    virtual void OnCutOff() = 0;
     // The queue has closed.
     virtual void OnAbort(const Failure& failure) = 0;
   };
@@ -34,10 +38,9 @@ class LockQueue final : public WatchSink, public std::enable_shared_from_this<Lo
 
   // Callers of all users share the queue, so it reads with the node's own rights.
   void Load(KvService& kv, WatchService& watches, const AnyCallPtr& caller);
-  // Takes in the changes that the node has applied in this iteration of the event loop.
-  void CatchUp() {
-    if (session_ != nullptr) session_->Pump();
-  }
+  // Runs `then` once the queue has every change that the node has applied by now, unless it closes first.
+  void WhenCaughtUp(std::function<void()> then);
+  void ReportCutOff();
   // Drops all listeners without notice.
   void Close();
 
@@ -73,6 +76,7 @@ class LockQueue final : public WatchSink, public std::enable_shared_from_this<Lo
   std::set<std::string> changed_;  // since the last `Publish`
   std::string holder_;             // at the last `Publish`
   std::multimap<std::string, ListenerPtr> listeners_;
+  std::vector<std::function<void()>> when_caught_up_;
   bool is_closed_ = false;
 };
 

@@ -1,7 +1,9 @@
 #include "rpc/service/lock/lock_service.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "paxos/base/planted_bug.h"
 #include "rpc/common/lock_key.h"
 #include "rpc/service/kv/answers.h"
 
@@ -13,7 +15,14 @@ constexpr size_t kLockNameBytesMax = 4000;
 // An unused queue stays until the next sweep, unless there are this many.
 constexpr size_t kCachedLockQueuesMax = 1024;
 constexpr Duration kSweepLockQueuesEvery = Seconds(5);
-constexpr int kWithdrawalsMax = 5;
+constexpr int kWithdrawalsMax = 30;
+constexpr Duration kWithdrawAgainAfter = Milliseconds(500);
+
+Failure LockLost() {
+  return WithReason(
+      NotExecuted(absl::StatusCode::kAborted, "the lease ended or the lock's key was deleted during the wait"),
+      v1::ErrorDetail::REASON_LOCK_LOST);
+}
 
 RightsCheck NeedsQueueOf(const std::string& name) { return NeedsRead(kv::KeyRange().WithPrefix(name + "/")); }
 
@@ -29,7 +38,10 @@ LockService::Cancel CancellerOf(const std::shared_ptr<Operation>& operation) {
 // One call of `Acquire`.
 //
 // A client may repeat the call at another node before this one notices that the client has gone. Every call therefore
-// writes the key anew, and deletes it only while its own write is the latest.
+// writes the key anew, and deletes it only while its own write is the latest. The write of an abandoned call may
+// reach the log after that of its repetition, so it takes effect only if the key is unchanged since it was sent.
+//
+// The queue may replay the past. A waiter that is first there succeeds only after a linearizable read shows its key.
 class LockService::Waiter final : public LockQueue::Listener, public std::enable_shared_from_this<Waiter> {
  public:
   Waiter(LockService& service, AnyCallPtr caller, v1::AcquireRequest request, OnAcquired on_acquired,
@@ -59,18 +71,29 @@ class LockService::Waiter final : public LockQueue::Listener, public std::enable
   void Enqueue() {
     service_.Join(caller_, request_.name(), key_, shared_from_this(), queue_);
     if (failure_.has_value()) return End();
-    v1::PutRequest put;
+    WriteKey();
+  }
+
+  void WriteKey() {
+    v1::TxnRequest txn;
+    v1::Compare& is_unchanged = *txn.add_compares();
+    is_unchanged.set_key(key_);
+    is_unchanged.set_relation(v1::Compare::RELATION_LESS);
+    is_unchanged.set_mod_revision(std::max(written_at_, service_.kv_.NewestRevision()) + 1);
+    v1::PutRequest& put = *txn.add_then()->mutable_put();
     put.set_key(key_);
-    put.set_value(std::move(*request_.mutable_value()));
+    put.set_value(request_.value());
     put.set_lease(request_.lease());
-    const auto on_written = [this](const v1::PutResponse& response) {
+    const auto on_response = [this](const v1::TxnResponse& response) {
       written_at_ = response.header().revision();
-      is_creator_ = response.version() == 1;
+      if (!response.succeeded()) return is_cancelled() || failure_.has_value() ? End() : WriteKey();
+      std::string().swap(*request_.mutable_value());
+      is_creator_ = response.results(0).put().version() == 1;
       is_waiting_ = true;
       OnChange();
     };
     service_.kv_.Serve(
-        MakeSubCall<v1::PutResponse>(caller_, std::move(put), on_written,
+        MakeSubCall<v1::TxnResponse>(caller_, std::move(txn), on_response,
                                      [self = shared_from_this()](const Failure& failure) { self->Fail(failure); }));
   }
 
@@ -88,13 +111,34 @@ class LockService::Waiter final : public LockQueue::Listener, public std::enable
     }
     if (queue_->revision() < written_at_) return;
     const v1::KeyValue* const own = queue_->Find(key_);
-    if (own == nullptr || own->create_revision() > written_at_) {
-      return Fail(WithReason(
-          NotExecuted(absl::StatusCode::kAborted, "the lease ended or the lock's key was deleted during the wait"),
-          v1::ErrorDetail::REASON_LOCK_LOST));
-    }
-    if (own == queue_->Holder() && !(is_cancelled() && is_creator_)) return End(own->create_revision());
+    if (own == nullptr || own->create_revision() > written_at_) return Fail(LockLost());
+    if (own == queue_->Holder() && !is_cancelled()) return Confirm(own->create_revision());
+    if (own == queue_->Holder() && !is_creator_) return End();
     if (is_cancelled() || request_.no_wait()) Withdraw();
+  }
+
+  // No older key can appear, so the key is still first if it still exists.
+  void Confirm(uint64_t token) {
+    if (IsPlanted(PlantedBug::kLateLockGrant)) return End(token);
+    is_waiting_ = false;
+    v1::GetRequest get;
+    get.set_key(key_);
+    const auto on_read = [this, token](const v1::GetResponse& current) {
+      confirmed_at_ = current.header().revision();
+      if (current.kv().create_revision() != token || !service_.leases_.IsLive(request_.lease())) failure_ = LockLost();
+      is_waiting_ = true;
+      failure_.has_value() || is_cancelled() ? OnChange() : End(token);
+    };
+    const auto on_failure = [self = shared_from_this()](const Failure& failure) {
+      self->is_waiting_ = true;
+      self->OnAbort(failure);
+    };
+    service_.kv_.Serve(MakeSubCall<v1::GetResponse>(caller_, std::move(get), on_read, on_failure));
+  }
+
+  void OnCutOff() override {
+    if (!is_waiting_) return;
+    if (const std::optional<Failure> failure = service_.WhyLeave(*caller_)) OnAbort(*failure);
   }
 
   void OnAbort(const Failure& failure) override {
@@ -126,7 +170,10 @@ class LockService::Waiter final : public LockQueue::Listener, public std::enable
       OnChange();
     };
     const auto on_failure = [self = shared_from_this(), txn](const Failure& failure) {
-      ++self->withdrawals_ < kWithdrawalsMax ? self->SendWithdrawal(txn) : self->Fail(failure);
+      if (++self->withdrawals_ >= kWithdrawalsMax) return self->Fail(failure);
+      // The client does not wait for the further attempts.
+      if (std::exchange(self->on_acquired_, nullptr) != nullptr) std::exchange(self->on_failure_, nullptr)(failure);
+      self->service_.RetryLater([self, txn] { self->SendWithdrawal(txn); });
     };
     // The user may have lost its permission since it wrote the key.
     service_.kv_.Serve(MakeSubCall<v1::TxnResponse>(SystemCallerFor(*caller_), txn, on_response, on_failure));
@@ -145,7 +192,7 @@ class LockService::Waiter final : public LockQueue::Listener, public std::enable
     if (is_cancelled()) return;
     if (failure_.has_value()) return std::exchange(on_failure_, nullptr)(*failure_);
     v1::AcquireResponse response;
-    service_.FillHeaderOf(*queue_, *response.mutable_header());
+    service_.FillHeaderAt(std::max(queue_->revision(), confirmed_at_), *response.mutable_header());
     response.set_acquired(token != 0);
     response.set_key(key_);
     response.set_token(token);
@@ -161,9 +208,10 @@ class LockService::Waiter final : public LockQueue::Listener, public std::enable
   std::shared_ptr<LockQueue> queue_;
   std::optional<Failure> failure_;
   uint64_t written_at_ = 0;
+  uint64_t confirmed_at_ = 0;
   int withdrawals_ = 0;
   bool is_creator_ = false;
-  bool is_waiting_ = false;  // The key is written, and no other write is in progress.
+  bool is_waiting_ = false;  // The key is written, and no other request is in progress.
 };
 
 class LockService::Observer final : public LockQueue::Listener, public std::enable_shared_from_this<Observer> {
@@ -182,9 +230,10 @@ class LockService::Observer final : public LockQueue::Listener, public std::enab
     const auto on_current = [this, caller](const v1::GetResponse&) {
       if (is_cancelled_) return;
       service_.Join(caller, name_, "", shared_from_this(), queue_);
-      queue_->CatchUp();
-      is_current_ = true;
-      if (queue_->revision() != 0) OnChange();
+      queue_->WhenCaughtUp([self = shared_from_this()] {
+        self->is_current_ = true;
+        self->OnChange();
+      });
     };
     service_.kv_.Serve(
         MakeSubCall<v1::GetResponse>(caller, std::move(barrier), on_current,
@@ -202,9 +251,13 @@ class LockService::Observer final : public LockQueue::Listener, public std::enab
     if (const std::optional<Failure> denial = service_.kv_.access().FindDenial(*caller_, NeedsQueueOf(name_)))
       return OnAbort(*denial);
     v1::ObserveResponse response;
-    service_.FillHeaderOf(*queue_, *response.mutable_header());
+    service_.FillHeaderAt(queue_->revision(), *response.mutable_header());
     if (const v1::KeyValue* const holder = queue_->Holder()) *response.mutable_holder() = *holder;
     on_holder_(response);
+  }
+
+  void OnCutOff() override {
+    if (const std::optional<Failure> failure = service_.WhyLeave(*caller_)) OnAbort(*failure);
   }
 
   void OnAbort(const Failure& failure) override {
@@ -223,22 +276,50 @@ class LockService::Observer final : public LockQueue::Listener, public std::enab
   bool is_cancelled_ = false;
 };
 
+LockService::LockService(Scheduler& loop, KvService& kv, WatchService& watches, LeaseService& leases)
+    : loop_(loop),
+      kv_(kv),
+      watches_(watches),
+      leases_(leases),
+      sweep_timer_(loop.timers(), [this] { Sweep(); }),
+      retry_timer_(loop.timers(), [this] {
+        for (const std::function<void()>& retry : std::exchange(retries_, {})) retry();
+      }) {}
+
 LockService::~LockService() {
   for (const auto& [name, queue] : queues_) queue->Close();
 }
 
-std::optional<Failure> LockService::FindObstacle(const std::string& name) const {
+void LockService::RetryLater(std::function<void()> retry) {
+  retries_.push_back(std::move(retry));
+  if (!retry_timer_.is_set()) retry_timer_.Set(loop_.Now() + kWithdrawAgainAfter);
+}
+
+void LockService::AfterTurn() {
+  if (queues_.empty() || kv_.leadership().MayHelpSoon()) return;
+  // A listener that leaves may drop its queue.
+  std::vector<std::shared_ptr<LockQueue>> all;
+  for (const auto& [name, queue] : queues_) all.push_back(queue);
+  for (const std::shared_ptr<LockQueue>& queue : all) queue->ReportCutOff();
+}
+
+std::optional<Failure> LockService::WhyLeave(const Requester& caller) const {
+  return watches_.FindObstacle(/*needs_quorum=*/true,
+                               caller.Identity().never_retries ? kStreamGrace : Duration::zero());
+}
+
+std::optional<Failure> LockService::FindObstacle(const Requester& caller, const std::string& name) const {
   if (name.size() > kLockNameBytesMax)
     return TooLarge(StrCat("the name has ", name.size(), " bytes; the limit is ", kLockNameBytesMax));
   if (waiters_ >= kLockWaitersMax || queues_.size() >= kLockWaitersMax) {
     return Overloaded(StrCat("this node is at its limit of ", kLockWaitersMax, " calls that wait for locks"));
   }
-  return watches_.FindObstacle(/*needs_quorum=*/true);
+  return watches_.FindObstacle(/*needs_quorum=*/!caller.Identity().WaitsForLeader());
 }
 
 LockService::Cancel LockService::Acquire(const AnyCallPtr& caller, v1::AcquireRequest request, OnAcquired on_acquired,
                                          const OnFailure& on_failure) {
-  std::optional<Failure> obstacle = FindObstacle(request.name());
+  std::optional<Failure> obstacle = FindObstacle(*caller, request.name());
   if (request.lease() == 0)
     obstacle = NotExecuted(absl::StatusCode::kInvalidArgument, "a lock needs a lease; grant one first");
   if (obstacle.has_value()) {
@@ -253,7 +334,7 @@ LockService::Cancel LockService::Acquire(const AnyCallPtr& caller, v1::AcquireRe
 LockService::Cancel LockService::Observe(const AnyCallPtr& caller, const std::string& name, OnHolder on_holder,
                                          const OnFailure& on_failure) {
   const auto observer = std::make_shared<Observer>(*this, name, std::move(on_holder), on_failure);
-  const std::optional<Failure> obstacle = FindObstacle(name);
+  const std::optional<Failure> obstacle = FindObstacle(*caller, name);
   obstacle.has_value() ? on_failure(*obstacle) : observer->Start(caller);
   return CancellerOf(observer);
 }
@@ -279,9 +360,9 @@ void LockService::Leave(const std::string& name, const std::string& key, const L
   queues_.erase(found);
 }
 
-void LockService::FillHeaderOf(const LockQueue& queue, v1::ResponseHeader& header) const {
+void LockService::FillHeaderAt(uint64_t revision, v1::ResponseHeader& header) const {
   kv_.FillOwnHeader(header);
-  FillHeader(kv_.leadership().self(), {kv_.leadership().ClusterTag(), queue.revision()}, header.store_epoch(), header);
+  FillHeader(kv_.leadership().self(), {kv_.leadership().ClusterTag(), revision}, header.store_epoch(), header);
 }
 
 void LockService::Sweep() {

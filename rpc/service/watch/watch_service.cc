@@ -24,16 +24,15 @@ WatchService::WatchService(Scheduler& loop, paxos::Node& node, kv::StateMachine&
       quota_(limits.watches_max),
       progress_timer_(loop.timers(), [this] { OnProgressInterval(); }) {}
 
-bool WatchService::HasUsableState() const {
-  const Leadership& leadership = kv_.leadership();
-  return !is_closed_ && leadership.MayServe() && !leadership.LacksUsableStore() && !leadership.IsJumpPending();
-}
+bool WatchService::HasUsableState() const { return !is_closed_ && kv_.leadership().FollowsLog(); }
 
-std::optional<Failure> WatchService::FindObstacle(bool needs_quorum) const {
-  if (HasUsableState() && (!needs_quorum || kv_.leadership().MayHelpSoon())) return std::nullopt;
-  if (is_closed_) return kv_.ShutdownError();
+std::optional<Failure> WatchService::FindObstacle(bool needs_quorum, Duration grace) const {
   const Leadership& leadership = kv_.leadership();
-  return leadership.LacksUsableStore() ? leadership.NoUsableStore("") : leadership.NoLeader("");
+  if (HasUsableState() && (!needs_quorum || leadership.MayHelpSoon(grace))) return std::nullopt;
+  if (is_closed_) return kv_.ShutdownError();
+  if (leadership.LacksUsableStore()) return leadership.NoUsableStore("");
+  if (!leadership.KnowsRights()) return leadership.RightsUnknown();
+  return leadership.IsStalled() ? leadership.Stalled("") : leadership.NoLeader("");
 }
 
 std::shared_ptr<WatchSession> WatchService::Open(std::string client, CallerIdentity identity, bool needs_quorum,
@@ -96,9 +95,11 @@ void WatchService::AbortSessions() {
   const std::optional<Failure> obstacle = FindObstacle(/*needs_quorum=*/true);
   if (!obstacle.has_value()) return;
   const bool affects_all = !HasUsableState();
+  const bool is_in_grace = kv_.leadership().MayHelpSoon(kStreamGrace);
   std::vector<std::shared_ptr<WatchSession>> affected;
   for (const auto& [number, session] : sessions_) {
-    if (affects_all || session->needs_quorum_) affected.push_back(session);
+    const bool is_spared = is_in_grace && session->identity_.never_retries;
+    if (affects_all || (session->needs_quorum_ && !is_spared)) affected.push_back(session);
   }
   for (const std::shared_ptr<WatchSession>& session : affected) {
     WatchSink* const sink = session->sink_;

@@ -26,8 +26,9 @@ class WatchService {
   WatchService(Scheduler& loop, paxos::Node& node, kv::StateMachine& machine, KvService& kv, Executor& scans,
                const WatchLimits& limits);
 
-  // Why a session would be aborted now. One that `needs_quorum` does not stay at a node that is cut off.
-  std::optional<Failure> FindObstacle(bool needs_quorum) const;
+  // Why a session would be aborted now. One that `needs_quorum` does not stay at a node that has been cut off for
+  // `grace`.
+  std::optional<Failure> FindObstacle(bool needs_quorum, Duration grace = Duration::zero()) const;
   // `client` is the host that the watches count against. Close the session before `sink` is destroyed.
   std::shared_ptr<WatchSession> Open(std::string client, CallerIdentity identity, bool needs_quorum, WatchSink& sink);
 

@@ -47,5 +47,27 @@ TEST(RevisionJumpsTest, RejectsMalformedRecords) {
   EXPECT_FALSE(RevisionJumps::Decode(bytes + bytes).ok());
 }
 
+TEST(RevisionJumpsTest, ShortJumpsRiseAndKeepFourteenDigits) {
+  constexpr uint64_t kYearUs = 365 * 86'400'000'000;
+  RevisionJumps jumps;
+  uint64_t revision = jumps.Jump(1, 5, kClockUs, kDistance, true);
+  EXPECT_EQ(revision, kDistance) << "a mirror needs no clock";
+  for (uint64_t year = 0; year < 25; ++year) {
+    const uint64_t clock_us = kClockUs + year * kYearUs;
+    const uint64_t later = RevisionJumps(jumps).Jump(2 + year, revision, clock_us + 1'000'000, 0, true);
+    revision = jumps.Jump(2 + year, revision, clock_us, 0, true);
+    EXPECT_EQ(later, revision + 100'000) << "the write rate that a later restore stays ahead of";
+  }
+  EXPECT_LT(jumps.Jump(99, revision, UINT64_MAX, 0, true), RevisionJumps::kShortMax);
+}
+
+TEST(RevisionJumpsTest, LongRevisionsKeepCountingMicroseconds) {
+  RevisionJumps backup;
+  const uint64_t revision = backup.Jump(2, 100, kClockUs);
+  EXPECT_EQ(RevisionJumps(backup).Jump(3, revision, kClockUs + 1000, 0, true), revision + kDistance + 1000);
+  RevisionJumps raised({{.epoch = 1, .from = 100, .to = kClockUs}});
+  EXPECT_EQ(raised.Jump(2, kClockUs, kClockUs, 0, true), kClockUs + kDistance);
+}
+
 }  // namespace
 }  // namespace decree::kv

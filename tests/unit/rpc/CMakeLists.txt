@@ -57,6 +57,7 @@ decree_test(NAME rpc_test LABEL unit
     service/admin/backup_service_test.cc
     service/admin/member_changes_test.cc
     service/admin/problem_ages_test.cc
+    service/auth/token_table_test.cc
     service/kv/auto_compaction_test.cc
     service/kv/commands_test.cc
     service/kv/kv_service_test.cc

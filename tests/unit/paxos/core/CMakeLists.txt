@@ -38,5 +38,6 @@ decree_test(NAME paxos_core_test LABEL unit
     protocol/options_test.cc
     protocol/outbox_test.cc
     replica_test.cc
+    slow_disks_test.cc
     upgrade_test.cc
   LIBRARIES decree::paxos_core decree_core_test_support)

@@ -132,21 +132,20 @@ TEST_F(SlowLogTest, AHangingWriteIsKnownBeforeItEnds) {
   const BackgroundWork work = Begin(*node, "a");
   Pass(*node, Options().election_timeout_max);
   EXPECT_FALSE(node->IsLogHanging());
-  Pass(*node, 2 * Options().election_timeout_max);
+  Pass(*node, Options().StallTimeout());
   EXPECT_TRUE(node->IsLogHanging());
   Finish(work, *node);
   EXPECT_FALSE(node->IsLogHanging());
 }
 
-TEST_F(SlowLogTest, AWriteThatHangsEndsItsLeadership) {
+TEST_F(SlowLogTest, ASoleVoterKeepsLeadingThroughASlowWrite) {
   const auto node = Start(log_, machine_);
   LeadAndExecute(*node, {"fast"});
   Slow(*node);
   const BackgroundWork work = Begin(*node, "a");
   EXPECT_EQ(node->replica().role(), Role::kLeader);
   Pass(*node, 2 * Options().election_timeout_min);
-  EXPECT_NE(node->replica().role(), Role::kLeader);
-  EXPECT_FALSE(node->ReadUnderLease());
+  EXPECT_EQ(node->replica().role(), Role::kLeader);
   Finish(work, *node);
   FinishAll(*node);
   EXPECT_NE(node->log(), nullptr);

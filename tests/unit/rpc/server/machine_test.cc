@@ -73,7 +73,7 @@ TEST_F(MachineTest, DefaultsGrowWithTheMachineWithinBounds) {
   const Machine huge{.cores = 128, .memory_bytes = 1024 * kGiB, .files = UINT64_MAX};
   EXPECT_EQ(huge.FrontThreads(), 8U);
   EXPECT_EQ(huge.KeyIndexBytes(), 4095 * kMiB);
-  EXPECT_EQ(huge.OpenTables(4096), 65'536U);
+  EXPECT_EQ(huge.OpenTables(4096), 50'000U);
 }
 
 }  // namespace

@@ -298,7 +298,8 @@ TEST_F(ServerOptionsTest, WarnsOfAValueWithoutAUnitAndPrintsItWithOne) {
 }
 
 TEST_F(ServerOptionsTest, RejectsAQuotaThatCannotWork) {
-  ExpectFileRefused("store-quota = 8\n", {"8B is too small", "32MiB or more", "line 1"});
+  EXPECT_EQ(ParseFile("store-quota = \"24MiB\"\n").server.store_bytes_max, 32u << 20);
+  EXPECT_THAT(err_.str(), HasSubstr("raised to 32MiB"));
   EXPECT_EQ(ParseFile("store-quota = \"32MiB\"\n").action, Action::kRun);
 }
 
