@@ -11,7 +11,16 @@ import sys
 from pathlib import Path
 
 import interface
-from fixture_cluster import PASSWORD, RECORDED_SUBNET, FixtureCluster, call_kv, client_address, peer_address, run, wait_for
+from fixture_cluster import (
+    PASSWORD,
+    RECORDED_SUBNET,
+    FixtureCluster,
+    call_kv,
+    client_address,
+    peer_address,
+    run,
+    wait_for,
+)
 
 PROGRAMS = ["decree", "decreed", "decree-bench", "decree-bench-report", "decree-sim"]
 SMALL_LOG = ["--segment-size=16MiB", "--tail-size=1MiB", "--checkpoint-size=1MiB", "--compaction=off"]

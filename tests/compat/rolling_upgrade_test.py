@@ -1,7 +1,7 @@
 #!/usr/bin/python3 -B
 """Upgrades a cluster node by node, while the release's own client counts under a lock.
 
-    rolling_upgrade_test.py RELEASE_BIN CURRENT_BIN
+rolling_upgrade_test.py RELEASE_BIN CURRENT_BIN
 """
 
 import copy
@@ -22,7 +22,9 @@ RELEASE, CURRENT = (Path(argument).resolve() for argument in sys.argv[1:3])
 class RollingUpgrade(unittest.TestCase):
     def count(self, client, stop):
         while not stop.is_set():
-            printed = client.decree("lock", "counting", "--ttl=1m", "--", RELEASE / "decree", "incr", "count", "--timeout=1m")
+            printed = client.decree(
+                "lock", "counting", "--ttl=1m", "--", RELEASE / "decree", "incr", "count", "--timeout=1m"
+            )
             self.assertEqual(int(printed), self.counted + 1)
             self.counted += 1
 

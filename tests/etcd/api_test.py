@@ -153,11 +153,11 @@ class Streams(OneNode):
         self.assertEqual((len(file) % 512, file[-32:]), (32, hashlib.sha256(file[:-32]).digest()))
         (self.work / "file").write_bytes(file)
         flags = [f"--data={self.work}/n2", "--cluster=new", "--node=2", f"--member={self.members()[1]}"]
-        subprocess.run([DECREED, "restore", self.work / "file", *flags], check=True)
+        subprocess.run([DECREED, "restore", self.work / "file", *flags, f"--revision-min={2**51}"], check=True)
         self.start(2)
         self.await_ready(2)
         restored = Wire(self, self.client_address(2))
-        self.assertGreater(restored.watch(key=b"k", start_revision=revision + 1).receive().compact_revision, 2**32)
+        self.assertGreaterEqual(restored.watch(key=b"k", start_revision=revision + 1).receive().compact_revision, 2**51)
         self.assertEqual(restored.call("Lease/LeaseTimeToLive", ID=lease, keys=True).keys, [b"k/0000000", b"k/0000002"])
         restored.call("Lease/LeaseRevoke", ID=lease)
         self.assertEqual(restored.call("KV/Range", **prefix(b"k/")).count, 1)
@@ -255,6 +255,7 @@ class Cluster(ClusterTest):
         for node in set(wires) - {leader % 3 + 1}:
             self.stop(node, signal.SIGKILL)
         self.assertRaisesRegex(grpc.RpcError, "etcdserver: no leader", strict.receive)
+        follower.metadata = [("hasleader", "true")]
         self.assertEqual(follower.error("KV/Put", key=b"k"), "etcdserver: no leader")
         self.start(leader)
         self.decree("put", "k", "back")

@@ -1,15 +1,18 @@
 #!/usr/bin/python3
 """Unmodified clients of etcd. run.sh installs them."""
 
+import http.client
 import itertools
 import json
 import os
 import re
 import shutil
 import signal
+import ssl
 import subprocess
 import time
 import unittest
+from concurrent import futures
 from pathlib import Path
 
 import etcd3
@@ -52,6 +55,8 @@ class Libraries(ClientTest):
 
         lease = etcdctl("lease grant 600").split()[1]
         self.assertIn("SUCCESS", etcdctl("txn", input='version("a") = "0"\n\nput a 1\n\n\n'))
+        revision = json.loads(etcdctl("get a -w json"))["header"]["revision"]
+        self.assertEqual(f"{revision:.14g}", str(revision), "as Lua prints it")
         for words, expected in [
             (f"put ab 2 --lease={lease}", "OK"),
             ("get a --prefix --order=DESCEND", "ab\n2\na\n1\n"),
@@ -59,7 +64,7 @@ class Libraries(ClientTest):
             (f"lease timetolive --keys {lease}", "[ab]"),
             (f"lease revoke {lease}", "revoked"),
             ("del a --prefix", "1"),
-            ("compact 3", "compacted revision 3"),
+            (f"compact {revision}", f"compacted revision {revision}"),
             ("lock l echo held", "held"),
             ("member list", self.client_address(3)),
             ("endpoint status --cluster", "true"),
@@ -104,6 +109,24 @@ class Libraries(ClientTest):
         with client.lock("l") as lock:
             self.assertTrue(lock.is_acquired())
         self.assertEqual(client.status().leader.id, self.leader())
+
+
+class LibrariesAfterMirror(Libraries, mirror_test.MirrorTest):
+    def setUp(self):
+        super().setUp()
+        self.start_source()
+        self.source.call("KV/Put", key=b"from etcd")
+        self.assertEqual(self.mirror("--finish")[0], 0)
+
+
+class LibrariesAfterRestore(Libraries):
+    def start_cluster(self, *flags):
+        super().start_cluster(count=1)
+        self.decree("put", "from the backup", "")
+        self.decree("backup", self.work / "backup")
+        self.stop(1)
+        shutil.rmtree(self.work / "n1")
+        super().start_cluster(*flags, init=("restore", self.work / "backup"))
 
 
 class LibrariesWithAuthentication(Libraries):
@@ -236,6 +259,33 @@ class Kubernetes(ClientTest, mirror_test.MirrorTest):
         self.source_process.kill()
         self.assertEqual(self.execute(*self.start_api_server(self.endpoints("http://")), *listing), objects)
         self.execute(*kubectl, "patch", "configmap", "map-9", '--patch={"data": {"k": "moved"}}')
+
+    def test_no_create_fails_while_all_disks_stall(self):
+        self.has_slow_disks = True
+        self.start_cluster("--compaction=off")
+        self.start_api_server(self.endpoints("http://"))
+
+        def create(worker):
+            connection = http.client.HTTPSConnection(self.client_address(8), context=ssl._create_unverified_context())
+            self.addCleanup(connection.close)
+            headers = {"Authorization": "Bearer secret", "Content-Type": "application/json"}
+            for i in range(500):
+                body = json.dumps({"metadata": {"name": f"map-{worker}-{i}"}, "data": {"k": "v" * 3000}})
+                connection.request("POST", "/api/v1/namespaces/default/configmaps", body, headers)
+                response = connection.getresponse()
+                self.assertEqual(response.status, 201, response.read())
+                time.sleep(0.1)
+
+        with futures.ThreadPoolExecutor(10) as pool:
+            workers = [pool.submit(create, worker) for worker in range(10)]
+            while futures.wait(workers, timeout=9).not_done:
+                self.delay_syncs(1, *self.nodes)
+                time.sleep(1)
+                self.delay_syncs(0, *self.nodes)
+        for worker in workers:
+            worker.result()
+        self.assertEqual(self.decree("count", "/registry/configmaps/default/map-").strip(), "5000")
+        self.assertTrue(all("writing the log took" in self.log(node) for node in self.nodes))
 
     def test_a_dead_leader_and_a_rolling_restart(self):
         self.start_cluster("--compaction=off")

@@ -10,6 +10,7 @@ import unittest
 
 from etcd_wire import Wire, prefix
 from local_cluster import BIN, DECREED, TOP, ClusterTest, wait_for
+from peer_proxy import PeerProxy
 
 EVERYTHING = {"key": b"\0", "range_end": b"\0"}
 
@@ -54,7 +55,7 @@ class MirrorTest(ClusterTest):
         self.assertNotEqual(code, 0)
 
 
-class Mirror(MirrorTest):
+class WithSource(MirrorTest):
     def setUp(self):
         super().setUp()
         self.start_source()
@@ -66,6 +67,46 @@ class Mirror(MirrorTest):
     def contents(self, wire):
         kvs = wire.call("KV/Range", **EVERYTHING, sort_target="CREATE", sort_order="ASCEND").kvs
         return [(kv.key, kv.value, kv.lease) for kv in kvs if kv.key != b"decree-mirror"]
+
+
+class CutOver(WithSource):
+    def test_a_failed_finish_leaves_the_mirror_running(self):
+        self.start_target()
+        mirror = self.follow()
+        self.assertIn("temporary file", self.mirror("--finish", TMPDIR=str(self.work / "missing"))[1])
+        self.source.call("KV/Put", key=b"later")
+        wait_for(lambda: self.contents(self.target))
+        finish = self.spawn("finish", self.mirror_command("--finish"))
+        wait_for(lambda: self.source.call("KV/Put", key=b"forgotten") and finish.poll() is not None)
+        self.assertIn("at the key forgotten", (self.work / "finish.log").read_text())
+        self.assertIsNone(mirror.poll())
+        self.follow()
+        self.assertEqual(mirror.wait(60), 1)
+
+    def test_finish_ignores_expiries_and_hands_over_whole_ttls(self):
+        self.start_target()
+        for lease, ttl in (1, 100), (2, 200):
+            self.source.call(
+                "KV/Put", key=b"%d" % lease, lease=self.source.call("Lease/LeaseGrant", ID=lease, TTL=ttl).ID
+            )
+        self.follow().kill()
+        self.source.call("Lease/LeaseRevoke", ID=2)
+        self.source.call("KV/Put", key=b"2", lease=self.source.call("Lease/LeaseGrant", ID=2, TTL=3600).ID)
+        self.assert_fails("ttl\tlease", "--verify")
+        for ttl in range(2, 40):
+            self.source.call("KV/Put", key=b"short/%d" % ttl, lease=self.source.call("Lease/LeaseGrant", TTL=ttl).ID)
+        self.assertEqual(self.mirror("--finish")[0], 0)
+        self.assertGreaterEqual(self.target.call("Lease/LeaseTimeToLive", ID=1).TTL, 98)
+        copy = self.target.call("Lease/LeaseTimeToLive", ID=2, keys=True)
+        self.assertEqual((copy.grantedTTL, list(copy.keys)), (3600, [b"2"]))
+
+    def test_an_endpoint_of_another_cluster_is_not_copied(self):
+        self.start_target()
+        self.source.call("KV/Put", key=b"k")
+        mirror = self.follow(f"--from-etcd={self.client_address(9)},{self.client_address(1)}")
+        self.source_process.kill()
+        self.assertEqual(mirror.wait(120), 1)
+        self.assertIn("only the members of one cluster", (self.work / "mirror.log").read_text())
 
     def test_a_cut_over_under_load_and_faults_keeps_keys_in_their_order(self):
         self.start_target(count=3)
@@ -125,6 +166,31 @@ class Mirror(MirrorTest):
         self.source.call("Lease/LeaseRevoke", ID=keyless)
         wait_for(lambda: not self.target.call("Lease/LeaseLeases").leases)
         self.assertEqual(self.contents(self.target), [])
+
+
+class Mirror(WithSource):
+    def test_a_stalled_mirror_changes_nothing_after_the_cut_over(self):
+        self.start_target()
+        self.source.call("KV/Put", key=b"k", value=b"old")
+        self.follow().kill()
+        guard = {"key": b"decree-mirror"}
+        guard["create_revision"] = self.target.call("KV/Range", **guard).kvs[0].create_revision
+        self.assertLess(guard["create_revision"], self.target.call("KV/Range", key=b"k").header.revision - 2**31)
+        proxy = PeerProxy(self, self.port + 8, self.port + 1)
+        proxy.holds_at = b"etcd cluster"
+        command = [word for word in self.mirror_command() if "--endpoints" not in str(word)]
+        late = self.spawn("late", [*command, f"--endpoints={self.client_address(8)}", "--timeout=2m"])
+        wait_for(lambda: not proxy.passing.is_set())
+        self.assertEqual(self.mirror("--finish")[0], 0)
+        self.assertLess(self.target.call("KV/Put", key=b"k", value=b"new").header.revision, 10**14)
+        proxy.passing.set()
+        self.assertEqual((late.wait(180), self.decree("list")), (1, "k\tnew\n"))
+        for method, request in {
+            "KV/Compact": {"header": {"guard": guard}},
+            "Admin/JumpRevision": {"guard": guard, "revision_min": 10**13},
+            "Auth/Change": {"guard": guard, "action": "ACTION_ADD_USER", "user": "late"},
+        }.items():
+            self.assertIn("the guard fails", self.target.error(f"decree.v1.{method}", **request))
 
     def test_a_resumed_mirror_repairs_what_it_missed(self):
         self.start_target()
@@ -212,6 +278,15 @@ class RealEtcd(MirrorTest):
         delete, put = {"key": b"p/", "range_end": b"\0"}, {"key": b"p/0000000", "value": b"new"}
         self.source.call("KV/Txn", success=[{"request_delete_range": delete}, {"request_put": put}])
         wait_for(lambda: self.decree("list", "p/") == "p/0000000\tnew\n")
+
+    def test_a_page_that_is_too_large_is_read_in_parts(self):
+        self.start_source()
+        self.start_cluster(count=1)
+        self.source.fill(b"a/", 2800)
+        self.source.fill(b"b/", 250, value=bytes(1_000_000))
+        verify = self.spawn("verify", self.mirror_command("--verify"))
+        self.assertLess(os.wait4(verify.pid, 0)[2].ru_maxrss, 200 << 10)
+        self.assertIn("compared 3050 keys", (self.work / "verify.log").read_text())
 
     def test_mutual_tls(self):
         for words in [["init"], ["node", "node", "127.0.0.1"], ["client", "mirror"]]:

@@ -18,7 +18,7 @@ if [ ! -s "$TOOLS/classpath" ]; then
   mvn --quiet --batch-mode --file "$here/java/pom.xml" dependency:build-classpath -Dmdep.outputFile="$TOOLS/classpath" ||
     skip "cannot download jetcd"
 fi
-"$top/deploy/build.sh" decreed decree decree-bench
+"$top/deploy/build.sh" -DDECREE_TESTS=ON decreed decree decree-bench slow_sync
 
 [ $# -gt 0 ] || timeout 900 "$here/differential_test.py" Live
 [ $# -gt 0 ] || timeout 900 "$here/mirror_test.py"

@@ -57,6 +57,8 @@ set(hostile_tests Hostile* *UnreadCallsTest.* *UntakenCallsTest.* *FloodTest.* *
 set(long_tests
   BoundsTest.AStoppedFollower* CompactionTest.GoesOnAfterARestart ConnectionsTest.*Greet* ConnectionsTest.ThatSay*
   ConnectionsTest.ThatCome* HandOverTest.AnIdle* LibraryTest.AStopped* MembersTest.EachNodeIsReplaced
+  MembersTest.EveryAddressMoves HandOverTest.OnBusyDisks* LogTest.EachChangeOfLeader* IdentityTest.AnOldCopyThatOutvotes*
+  RangeTest.AReaderGoesOnElsewhere* PipelineTest.DeadlineEnds* IsolatedNodeTest.AsTheFirstEndpoint*
   *RollTest.*/5 SlowDiskTest.* UpgradeTest.GoesForwardAndBack)
 # Long tests that saturate a link, a disk or the processors, and so need the machine to themselves.
 set(saturating_tests *CatchUpTest.* LineTest.* OverloadTest.Bytes* PausedStreamTest.* SlowLinkTest.* SurgeTest.*)
@@ -74,7 +76,7 @@ add_cluster_tests(long-cluster ${saturating_filter} RUN_SERIAL TRUE)
 add_cluster_tests(hostile ${hostile_filter} RUN_SERIAL TRUE)
 # A sample of `run.sh --part front-threads`.
 add_test(NAME cluster/front_threads
-  COMMAND cluster_test --gtest_filter=ClusterTest.Sigterm*:StandardServicesTest.*:RangeTest.Pages*:PipelineTest.*)
+  COMMAND cluster_test --gtest_filter=ClusterTest.Sigterm*:StandardServicesTest.*:RangeTest.Pages*:PipelineTest.*-*.DeadlineEnds*)
 set_tests_properties(cluster/front_threads PROPERTIES LABELS cluster TIMEOUT 300 COST 50
                                            ENVIRONMENT "DECREED=$<TARGET_FILE:decreed>;DECREED_FRONT_THREADS=4")
 
@@ -94,25 +96,37 @@ add_test(NAME cluster/soak COMMAND decree-soak --minutes 1)
 set_tests_properties(cluster/soak PROPERTIES LABELS soak TIMEOUT 400 RUN_SERIAL TRUE
                                              ENVIRONMENT "DECREED=$<TARGET_FILE:decreed>")
 
-# Scripts that try the programs as people do.
+# Scripts that try the programs as people do. NAME is SCRIPT or SCRIPT/ARGUMENT.
 function(add_script NAME LABEL)
+  string(REPLACE / ";" arguments ${NAME})
+  list(POP_FRONT arguments script)
   add_test(NAME cluster/${NAME}
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/scripts/${NAME}_test.sh ${PROJECT_SOURCE_DIR}
-            ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/scripts/${script}_test.sh ${PROJECT_SOURCE_DIR}
+            ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${arguments})
   # The cost makes ctest start them first, because they take the longest.
   set_tests_properties(cluster/${NAME} PROPERTIES LABELS ${LABEL} TIMEOUT 600 COST 100 SKIP_RETURN_CODE 77 ${ARGN})
 endfunction()
-foreach(name backup bench build_jobs command_line completion data_directory dependencies deploy examples full_disk
-             inventory members moved_names tls wall_clock)
+foreach(name backup bench build_jobs cli_admin cli_files cli_keys cli_ranges cli_usage completion data_directory
+             dependencies deploy inventory members moved_names tls wall_clock)
   add_script(${name} cluster)
 endforeach()
-foreach(test bootstrap/Bootstrap coordination/Commands coordination/Locks http/Metrics http/Probes http/Process http/Server
-             recipes/Barriers recipes/Permits recipes/Queues users/Rules users/Users)
-  string(REPLACE / "_test.py;" command ${test})
-  add_test(NAME cluster/${test} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/scripts/${command})
-  set_tests_properties(cluster/${test} PROPERTIES LABELS cluster TIMEOUT 600 COST 50
-    ENVIRONMENT "PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/support;DECREE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
+foreach(name backup/long bench/long cli_bulk cli_restarts examples full_disk)
+  add_script(${name} long-cluster PROCESSORS 3)
 endforeach()
+
+# add_classes(LABEL PROCESSORS FILE/CLASS...)
+function(add_classes LABEL PROCESSORS)
+  foreach(test IN LISTS ARGN)
+    string(REPLACE / "_test.py;" command ${test})
+    add_test(NAME cluster/${test} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/scripts/${command})
+    set_tests_properties(cluster/${test} PROPERTIES LABELS ${LABEL} TIMEOUT 600 COST 50 PROCESSORS ${PROCESSORS}
+      ENVIRONMENT "PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/support;DECREE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
+  endforeach()
+endfunction()
+add_classes(cluster 1 bootstrap/Bootstrap certificates/Makes coordination/Commands coordination/Locks http/Metrics
+  http/Probes http/Process http/Server recipes/Barriers recipes/Permits recipes/Queues stalls/HeldLinks stalls/Pauses
+  users/Rules users/Users)
+add_classes(long-cluster 3 bootstrap/CatchingUp certificates/Expiry http/CatchingUp stalls/Disks users/Tokens)
 add_script(bench_faults long-cluster RUN_SERIAL TRUE)
 add_script(distance long-cluster RUN_SERIAL TRUE)
 add_library(moved_wall_clock SHARED support/moved_wall_clock.cc)

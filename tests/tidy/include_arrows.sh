@@ -14,6 +14,7 @@
 # For each folder: what it may include of ours, and what it may not include of others, as extended
 # regular expressions.
 set -euo pipefail
+shopt -s globstar nullglob
 
 root=$1
 violations=0
@@ -21,7 +22,8 @@ violations=0
 # check FOLDER ALLOWED-OF-OURS FORBIDDEN-OF-OTHERS
 check() {
   local folder=$1 allowed=$2 forbidden=$3 found
-  [[ -e $root/$folder ]] || return 0
+  local files=("$root/$folder"/**/*.{h,cc})
+  [[ -f $root/$folder || ${#files[@]} -gt 0 ]] || return 0
   found=$(grep -rHnE --include='*.h' --include='*.cc' '^#include "' "$root/$folder" |
     grep -vE "#include \"($allowed)" || true)
   report "$folder may include of ours only: $allowed" "$found"
@@ -100,7 +102,7 @@ check rpc/server/directory "rpc/server/(directory/|server_options\.h)|rpc/loop/|
 # Applications see the first, and link the second.
 check rpc/include 'decree/|absl/' "$leveldb|grpc|glog"
 check rpc/client "rpc/client/|decree/|kv/transaction_shape\.h|$shared" "$leveldb|glog"
-check rpc/cli "rpc/cli/|decree/|etcd/|rpc/client/(errors|policy/backoff)\.h|kv/(limits|key_range|transaction_shape)\.h|$shared" "$leveldb"
+check rpc/cli "rpc/cli/|paxos/core/protocol/feature_level\.h|decree/|etcd/|rpc/client/(errors|policy/backoff)\.h|kv/(limits|key_range|transaction_shape)\.h|$shared" "$leveldb"
 # Only the mirror's connection to etcd bypasses the client library.
 for file in "$root"/rpc/cli/*; do
   [[ $file == */mirror ]] || check "${file#"$root"/}" '' "$grpc"

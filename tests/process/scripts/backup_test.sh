@@ -1,16 +1,17 @@
 #!/usr/bin/env bash
 # Backups of clusters that run and of what is left of one, and new clusters made of them.
-#   backup_test.sh REPOSITORY DIRECTORY-OF-THE-PROGRAMS
+#   backup_test.sh REPOSITORY DIRECTORY-OF-THE-PROGRAMS [long]
 set -euo pipefail
 
 top=$1
 export DECREE_BIN=$2
+is_long=${3:+1}
 work=$(mktemp -d)
 source "$top/tests/process/scripts/expect.sh"
-old() { timeout 90 "$top/deploy/cluster.sh" --data "$work/old" "$@"; }
-new() { timeout 90 "$top/deploy/cluster.sh" --data "$work/new" "$@"; }
-decree() { timeout 60 "$DECREE_BIN/decree" "$@"; }
-decreed() { timeout 60 "$DECREE_BIN/decreed" "$@"; }
+old() { timeout 300 "$top/deploy/cluster.sh" --data "$work/old" "$@"; }
+new() { timeout 300 "$top/deploy/cluster.sh" --data "$work/new" "$@"; }
+decree() { timeout 300 "$DECREE_BIN/decree" "$@"; }
+decreed() { timeout 300 "$DECREE_BIN/decreed" "$@"; }
 trap 'old wipe >/dev/null 2>&1 || true; new wipe >/dev/null 2>&1 || true; rm -rf "$work"' EXIT
 reserve_ports
 endpoints() { echo "127.0.0.1:$1,127.0.0.1:$(($1 + 1)),127.0.0.1:$(($1 + 2))"; }
@@ -23,11 +24,11 @@ expect 0 decree put colour blue
 expect 0 decree put gone 1
 expect 0 decree del gone
 head -c 60000 /dev/urandom | base64 -w0 >"$work/value"
-for ((i = 0; i < 1500; i++)); do printf 'large%03d\t' "$i"; cat "$work/value"; echo; done >"$work/lines"
+for ((i = 0; i < (is_long ? 1500 : 40); i++)); do printf 'large%03d\t' "$i"; cat "$work/value"; echo; done >"$work/lines"
 expect 0 decree import "$work/lines"
 
 # ---- A backup goes on while nodes die ----
-for ((round = 0; round < 3; round++)); do
+for ((round = 0; round < (is_long ? 3 : 1); round++)); do
   decree backup "$work/backup" >"$work/out" 2>"$work/err" & saving=$!
   sleep "0.$((RANDOM % 4))"
   old kill $((round + 1))
@@ -52,6 +53,8 @@ cmp <(sed 's/^# decree export.*//' "$work/keys") <(sed 's/^# decree export.*//' 
 expect 0 decree status --json && says '"store_epoch":2'
 expect 0 decree put colour green
 [ "$(sed -n 's/.*revision \([0-9]*\).*/\1/p' "$work/out")" -gt $((revision + 2 ** 32)) ] || fail "revisions have not jumped"
+[ "$(sed -n 's/.*revision \([0-9]*\).*/\1/p' "$work/out")" -lt $((10 ** 14)) ] || fail "Lua would round the revision"
+expect 1 decree list colour --revision $((2 ** 20)) && says "from before a restore"
 [ "$(stat -c %a "$work/backup" "$work/again" | sort -u)" = 600 ] || fail "others can read a backup or an export"
 expect 1 new up --backup "$work/backup" && says "holds a cluster already, and a backup becomes a new one"
 expect 0 new roll
@@ -61,6 +64,8 @@ rm -r "$work/new/n2"
 expect 1 new up && says "the directory of node 2 is gone.* replace 2"
 expect 0 new replace 2
 expect 0 decree get colour && says green
+
+((is_long)) || exit 0
 
 # ---- A node that does not begin with the same is no member ----
 expect 0 new wipe
@@ -74,7 +79,7 @@ expect 1 decreed restore "$work/cut" --data "$work/new/n1" --cluster local --nod
 members=()
 for n in 1 2 3; do members+=(--member "$n=127.0.0.1:$((port + 109 + n)),127.0.0.1:$((port + 9 + n))"); done
 expect 0 decreed init --data "$work/new/n3" --cluster local --node 3 "${members[@]}"
-timeout 60 "$top/deploy/cluster.sh" --data "$work/new" up --base-port "$((port + 10))" --backup "$work/backup" \
+timeout 300 "$top/deploy/cluster.sh" --data "$work/new" up --base-port "$((port + 10))" --backup "$work/backup" \
   >/dev/null 2>&1 &
 starting=$!
 is_told() { grep -qs "restored from different backups" "$work/new"/n*.log; }

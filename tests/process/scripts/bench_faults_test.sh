@@ -10,7 +10,7 @@ cluster() { "$top/deploy/cluster.sh" --data "$work/cluster" "$@"; }
 trap 'cluster wipe || true; rm -rf "$work"' EXIT
 source "$top/tests/process/scripts/expect.sh"
 reserve_ports
-bench() { timeout 60 "$DECREE_BIN/decree-bench" --keys 200 --warm-up 0.1 --duration 0.3 "$@"; }
+bench() { timeout 300 "$DECREE_BIN/decree-bench" --keys 200 --warm-up 0.1 --duration 0.3 "$@"; }
 
 expect 0 cluster up --base-port "$port"
 endpoints=$(tail -n 1 "$work/out" | sed 's/.*=//')

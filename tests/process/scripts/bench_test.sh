@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # decree-bench as people use it: every load on a small cluster, figures that add up, clear refusals.
-#   bench_test.sh REPOSITORY DIRECTORY-OF-THE-PROGRAMS
+#   bench_test.sh REPOSITORY DIRECTORY-OF-THE-PROGRAMS [long]
 set -euo pipefail
 
 top=$1
@@ -10,20 +10,26 @@ cluster() { "$top/deploy/cluster.sh" --data "$work/cluster" "$@"; }
 trap 'cluster wipe || true; [ -z "${echo_pid:-}" ] || kill "$echo_pid"; rm -rf "$work"' EXIT
 source "$top/tests/process/scripts/expect.sh"
 reserve_ports
-bench() { timeout 60 "$DECREE_BIN/decree-bench" --keys 200 --warm-up 0 --duration 0.6 "$@"; }
+bench() { timeout 300 "$DECREE_BIN/decree-bench" --keys 200 --warm-up 0 --duration 0.6 "$@"; }
 
-expect 0 cluster up --base-port "$port"
+nodes=1 loads=(mixed txn) unary_loads=(put)
+if [ -n "${3:-}" ]; then
+  nodes=3 loads=(put get stale-get swap modify insert add range txn count mixed ycsb-{a..f})
+  unary_loads=(put get stale-get swap add range txn)
+fi
+
+expect 0 cluster up --base-port "$port" --nodes "$nodes"
 endpoints=$(tail -n 1 "$work/out" | sed 's/.*=//')
 bench_here() { bench --endpoints "$endpoints" "$@"; }
 
 # ---- Every load; no error, and no read of a key that is not there ----
 expect 0 bench_here --preload-only
-for load in put get stale-get swap modify insert add range txn count mixed ycsb-{a..f}; do
+for load in "${loads[@]}"; do
   expect 0 bench_here --load "$load" --in-flight 8
   says "operations/s" && says "decreed 127.0.0.1:$port" && never_says "errors:"
   [ "$load" = ycsb-d ] || never_says "a key that is not there"
 done
-for load in put get stale-get swap add range txn; do
+for load in "${unary_loads[@]}"; do
   expect 0 bench_here --load "$load" --in-flight 8 --unary
   says "operations/s" && never_says "errors:"
 done

@@ -9,7 +9,7 @@ import unittest
 from local_cluster import SHORT_LOG, ClusterTest, wait_for
 
 
-class Bootstrap(ClusterTest):
+class BootstrapTest(ClusterTest):
     def run_node(self, node, *flags, count=3):
         options = ["--cluster=test", f"--members={' '.join(self.members(count))}", f"--self={self.peer_address(node)}"]
         self.start(node, *options, *flags, command="run")
@@ -24,6 +24,8 @@ class Bootstrap(ClusterTest):
     def is_formatted(self, node):
         return (self.work / f"n{node}/log/identity").exists()
 
+
+class Bootstrap(BootstrapTest):
     def test_founds_a_cluster_and_replaces_a_lost_volume(self):
         self.run_node(1)
         wait_for(lambda: "waiting for the other members" in self.log(1))
@@ -71,17 +73,6 @@ class Bootstrap(ClusterTest):
         self.assertEqual(self.nodes[4].wait(60), 1)
         self.assertIn("n2 is running at", self.log(4))
 
-    def test_survives_a_second_loss_while_it_catches_up(self):
-        self.start_cluster(*SHORT_LOG)
-        self.make_catch_up(3)
-        self.lose_volume(3)
-        self.run_node(3, "--snapshot-rate=64KiB")
-        self.await_body(3, "/readyz", "catching_up")
-        self.lose_volume(3)
-        self.run_node(3)
-        self.await_ready(3)
-        wait_for(lambda: [member["node"] for member in self.status(1)["members"]] == [1, 2, 5])
-
     def test_rejects_wrong_options(self):
         self.start_cluster(count=1)
         for flag, text in [
@@ -94,6 +85,19 @@ class Bootstrap(ClusterTest):
             self.assertEqual(self.nodes[2].wait(60), 2)
             self.assertIn(text, self.log(2))
             self.assertFalse(self.is_formatted(2))
+
+
+class CatchingUp(BootstrapTest):
+    def test_survives_a_second_loss_while_it_catches_up(self):
+        self.start_cluster(*SHORT_LOG)
+        self.make_catch_up(3)
+        self.lose_volume(3)
+        self.run_node(3, "--snapshot-rate=64KiB")
+        self.await_body(3, "/readyz", "catching_up")
+        self.lose_volume(3)
+        self.run_node(3)
+        self.await_ready(3)
+        wait_for(lambda: [member["node"] for member in self.status(1)["members"]] == [1, 2, 5])
 
 
 if __name__ == "__main__":

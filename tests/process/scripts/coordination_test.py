@@ -2,12 +2,15 @@
 """The commands watch, lease, lock and elect."""
 
 import json
+import os
 import signal
 import subprocess
 import unittest
 from pathlib import Path
 
 from local_cluster import BIN, ClusterTest, wait_for
+
+OTHER_GROUP = ["timeout", "300", "sh", "-c"]
 
 
 def is_running(pid):
@@ -54,7 +57,7 @@ class Locks(OneNode):
     def hold(self, ttl):
         """Returns the holder and the pid of its command, which ignores SIGTERM."""
         script = "trap '' TERM; echo $$; exec sleep 120"
-        holder = self.spawn("holder", [*self.command, "lock", "l", f"--ttl={ttl}", "--", "sh", "-c", script])
+        holder = self.spawn("holder", [*self.command, "lock", "l", f"--ttl={ttl}", "--", *OTHER_GROUP, script])
         return holder, int(wait_for((self.work / "holder.log").read_text))
 
     def test_the_command_gets_its_words_and_a_rising_token(self):
@@ -90,6 +93,39 @@ class Locks(OneNode):
         wait_for(lambda: not is_running(pid))
         holder.send_signal(signal.SIGCONT)
         self.assertEqual(holder.wait(60), 1)
+
+    def test_the_command_ends_with_the_lease(self):
+        holder, pid = self.hold("1m")
+        self.decree("lease", "revoke", json.loads(self.decree("lease", "list", "--json"))["lease"])
+        self.assertEqual((holder.wait(120), is_running(pid)), (1, False))
+
+    def test_signals_are_passed_on_and_the_clean_up_runs_under_the_lock(self):
+        clean_up = f'trap "" TERM HUP USR1; {BIN}/decree incr cleaned --timeout 1m --guard $DECREE_GUARD; exit'
+        (self.work / "job").write_text(f"trap '{clean_up}' TERM HUP USR1; echo ready; while :; do sleep 0.1; done")
+        for count, number in enumerate([signal.SIGTERM, signal.SIGHUP, signal.SIGUSR1], start=1):
+            command = ["lock", "l", "--ttl=5m", "--", "sh", "-c", f"setsid sh {self.work}/job; true"]
+            holder = self.spawn(number.name, [*self.command, *command])
+            wait_for((self.work / f"{number.name}.log").read_text)
+            holder.send_signal(number)
+            holder.send_signal(number)
+            holder.wait(120)
+            self.assertEqual((self.decree("get", "cleaned"), self.decree("list", "l/")), (str(count), ""))
+
+    def test_a_daemon_outlives_a_normal_exit(self):
+        daemon = "setsid -f sh -c 'echo $$; exec sleep 120 >/dev/null' | head -n 1"
+        pid = int(self.decree("lock", "l", "--", "sh", "-c", daemon))
+        self.assertTrue(is_running(pid))
+        os.kill(pid, signal.SIGKILL)
+
+    def test_other_commands_end_with_decree_too(self):
+        self.decree("put", "k", "v")
+        script = "timeout 300 sh -c 'echo $$ >&2; exec sleep 300'"
+        for words, number in ("watch k --from=1 --exec", signal.SIGTERM), ("cas k --with", signal.SIGKILL):
+            parent = self.spawn(number.name, [*self.command, *words.split(), script])
+            pid = int(wait_for((self.work / f"{number.name}.log").read_text))
+            parent.send_signal(number)
+            self.assertEqual(parent.wait(120), -number)
+            wait_for(lambda pid=pid: not is_running(pid))
 
     def test_an_observer_sees_the_next_leader(self):
         first = self.spawn("first", [*self.command, "elect", "e", "alpha"])

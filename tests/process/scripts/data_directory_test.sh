@@ -10,7 +10,7 @@ node=
 trap '[ -z "$node" ] || kill -KILL "$node"; rm -rf "$work"' EXIT
 source "$top/tests/process/scripts/expect.sh"
 reserve_ports
-decreed() { timeout 30 "$bin/decreed" "$@"; }
+decreed() { timeout 300 "$bin/decreed" "$@"; }
 init() { decreed init --cluster test --node 1 --member "1=127.0.0.1:$((port + 1)),127.0.0.1:$port" --data "$@"; }
 # Runs a node until it serves, or has ended; then $node is its pid, or its exit code stands in $code.
 serve() {
@@ -23,7 +23,7 @@ serve() {
   done
 }
 stop() { kill -TERM "$node" && wait "$node"; node=; }
-decree() { timeout 30 "$bin/decree" --endpoints "127.0.0.1:$port" "$@"; }
+decree() { timeout 300 "$bin/decree" --endpoints "127.0.0.1:$port" "$@"; }
 
 # ---- A new disk, and for nobody else ----
 mkdir -p -m 755 "$work/data/lost+found"

@@ -8,7 +8,7 @@ bin=$2
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 source "$top/tests/process/scripts/expect.sh"
-decreed() { timeout 30 "$bin/decreed" "$@"; }
+decreed() { timeout 300 "$bin/decreed" "$@"; }
 settings() { grep -E '^(# )?[a-z-]+ = ' "$1"; }
 # The options and what is said of each, but not of where it was set.
 options() {

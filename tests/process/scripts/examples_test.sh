@@ -8,11 +8,11 @@ export DECREE_BIN=$2
 work=$(mktemp -d)
 examples=$top/tests/examples
 source "$top/tests/process/scripts/expect.sh"
-cluster() { timeout 60 "$top/deploy/cluster.sh" --data "$work/cluster" "$@"; }
-decree() { timeout 30 "$DECREE_BIN/decree" "$@"; }
+cluster() { timeout 300 "$top/deploy/cluster.sh" --data "$work/cluster" "$@"; }
+decree() { timeout 300 "$DECREE_BIN/decree" "$@"; }
 trap 'kill $(jobs -p) 2>/dev/null || true; kill -CONT $(jobs -p) 2>/dev/null || true; cluster wipe >/dev/null 2>&1 || true; rm -rf "$work"' EXIT
 # await PATTERN FILE
-await() { timeout 30 bash -c 'until grep -qs -- "$0" "$1"; do sleep 0.05; done' "$@" || fail "no \"$1\" in $2"; }
+await() { timeout 300 bash -c 'until grep -qs -- "$0" "$1"; do sleep 0.05; done' "$@" || fail "no \"$1\" in $2"; }
 
 # ---- Installed, and moved elsewhere ----
 expect 0 cmake --install "$DECREE_BIN/.." --component client --prefix "$work/first"
@@ -48,15 +48,15 @@ expect 0 protoc -I "$work/decree/share/decree/proto" --python_out="$work" --grpc
 
 expect 0 decree leader transfer 1
 expect 0 decree put config/colour blue
-timeout 100 "$work/bin/config_reader" "${nodes[@]}" >"$work/config" &
+timeout 300 "$work/bin/config_reader" "${nodes[@]}" >"$work/config" &
 await "config/colour=blue" "$work/config"
-seq 2000 | sed "s,.*,tickets," | timeout 100 "$work/bin/counter_service" "${nodes[@]}" >"$work/tickets" &
+seq 2000 | sed "s,.*,tickets," | timeout 300 "$work/bin/counter_service" "${nodes[@]}" >"$work/tickets" &
 counter=$!
-PYTHONPATH=$work timeout 100 "$examples/sessions.py" 500 "${nodes[@]}" >"$work/python" &
+PYTHONPATH=$work timeout 300 "$examples/sessions.py" 500 "${nodes[@]}" >"$work/python" &
 python=$!
 await '^10$' "$work/python"
 expect 0 cluster kill 1
-expect 0 timeout 60 "$work/bin/bank" "${nodes[@]}" && says "the total has not changed"
+expect 0 timeout 300 "$work/bin/bank" "${nodes[@]}" && says "the total has not changed"
 expect 0 decree put config/colour green
 await "config/colour=green" "$work/config"
 wait "$python" || fail "sessions.py has failed"

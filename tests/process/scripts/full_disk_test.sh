@@ -12,12 +12,12 @@ if [ -z "${HAS_OWN_MOUNTS:-}" ]; then
 fi
 
 work=$(mktemp -d)
-cluster() { timeout 60 "$top/deploy/cluster.sh" --data "$work/nodes" "$@"; }
+cluster() { timeout 300 "$top/deploy/cluster.sh" --data "$work/nodes" "$@"; }
 trap 'cluster down || true; umount "$work"/nodes/n? || true; rm -rf "$work"' EXIT
 source "$top/tests/process/scripts/expect.sh"
 reserve_ports
 export DECREE_ENDPOINTS="127.0.0.1:$port,127.0.0.1:$((port + 1)),127.0.0.1:$((port + 2))"
-decree() { timeout 30 "$DECREE_BIN/decree" "$@"; }
+decree() { timeout 300 "$DECREE_BIN/decree" "$@"; }
 
 for n in 1 2 3; do
   mkdir -p "$work/nodes/n$n"

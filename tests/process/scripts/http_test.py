@@ -12,6 +12,7 @@ import subprocess
 import time
 import unittest
 
+from etcd_wire import Wire
 from local_cluster import BIN, DECREED, SHORT_LOG, TOP, ClusterTest, fetch, wait_for
 
 
@@ -30,17 +31,6 @@ class Probes(ClusterTest):
         )
         self.start(2)
         self.await_ready(1, 2)
-
-    def test_while_catching_up(self):
-        self.start_cluster(*SHORT_LOG)
-        self.make_catch_up(3)
-        self.assertEqual(self.await_body(3, "/readyz", "catching_up: the node is downloading a snapshot"), 503)
-        self.assertEqual(self.get(3, "/livez")[0], 200)
-        wait_for(lambda: self.metrics(1)['decree_peer_lag_slots{peer="n3"}'] >= 48)
-        self.stop(3)
-        self.start(3, *SHORT_LOG)
-        self.await_body(3, "/metrics", "\ndecree_snapshots_installed_total 1\n")
-        self.await_ready(3)
 
     def test_with_a_full_disk(self):
         self.start_cluster(count=1)
@@ -103,6 +93,15 @@ class Metrics(ClusterTest):
         for path in ["/metrics", "/api/status"]:
             self.assertNotIn("secret", self.get(1, path)[1])
 
+    def test_a_redirect_to_the_leader_is_no_error(self):
+        self.start_cluster()
+        follower = self.leader() % 3 + 1
+        wire = Wire(self, self.client_address(follower))
+        self.assertIn("does not lead", wire.error("decree.v1.KV/Put", key=b"k", header={"no_forwarding": True}))
+        wire.call("KV/Range", key=b"k")
+        wait_for(lambda: "KV/Range" in self.get(follower, "/metrics")[1])
+        self.assertNotIn("KV/Put", self.get(follower, "/metrics")[1])
+
     def test_the_documented_table_is_current(self):
         self.start_cluster(count=1)
         families = re.findall(r"# HELP (\S+) (.*)\n# TYPE \S+ (\w+)", self.get(1, "/metrics")[1])
@@ -137,9 +136,15 @@ class Process(ClusterTest):
         followers = [self.nodes[node] for node in self.nodes if node != leader]
         for follower in followers:
             follower.send_signal(signal.SIGSTOP)
-        self.decree("put", "secret", "v", nodes=[leader], check=False, stderr=subprocess.DEVNULL)
+        # Through etcd's API the put waits, however late it comes.
+        put = Wire(self, self.client_address(leader)).start("KV/Put", key=b"secret")
+        wait_for(lambda: self.metrics(leader)["decree_requests_in_flight"])
+        time.sleep(0.3)
+        for follower in followers:
+            follower.send_signal(signal.SIGCONT)
+        next(put)
         times = " ".join(rf"{part}_ms=(\d+)" for part in ["total", "admission", "queue", "execution"])
-        line = wait_for(lambda: re.search(f"slow request: method=decree.v1.KV/.* {times}", self.log(leader)))
+        line = wait_for(lambda: re.search(f"slow request: method=etcdserverpb.KV/Put .* {times}", self.log(leader)))
         total, *parts = map(int, line.groups())
         self.assertGreaterEqual(total, 200)
         self.assertAlmostEqual(total, sum(parts), delta=3)
@@ -239,6 +244,19 @@ class Server(ClusterTest):
             self.assertEqual(
                 tls.getpeercert(binary_form=True), ssl.PEM_cert_to_DER_cert((own / "node.crt").read_text())
             )
+
+
+class CatchingUp(ClusterTest):
+    def test_while_catching_up(self):
+        self.start_cluster(*SHORT_LOG)
+        self.make_catch_up(3)
+        self.assertEqual(self.await_body(3, "/readyz", "catching_up: the node is downloading a snapshot"), 503)
+        self.assertEqual(self.get(3, "/livez")[0], 200)
+        wait_for(lambda: self.metrics(1)['decree_peer_lag_slots{peer="n3"}'] >= 48)
+        self.stop(3)
+        self.start(3, *SHORT_LOG)
+        self.await_body(3, "/metrics", "\ndecree_snapshots_installed_total 1\n")
+        self.await_ready(3)
 
 
 if __name__ == "__main__":

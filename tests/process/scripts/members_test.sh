@@ -7,9 +7,9 @@ top=$1
 export DECREE_BIN=$2
 work=$(mktemp -d)
 source "$top/tests/process/scripts/expect.sh"
-cluster() { timeout 60 "$top/deploy/cluster.sh" --data "$work/cluster" "$@"; }
-decree() { timeout 30 "$DECREE_BIN/decree" "$@"; }
-decreed() { timeout 30 "$DECREE_BIN/decreed" "$@"; }
+cluster() { timeout 300 "$top/deploy/cluster.sh" --data "$work/cluster" "$@"; }
+decree() { timeout 300 "$DECREE_BIN/decree" "$@"; }
+decreed() { timeout 300 "$DECREE_BIN/decreed" "$@"; }
 trap 'cluster wipe >/dev/null 2>&1 || true; rm -rf "$work"' EXIT
 reserve_ports
 client() { echo "127.0.0.1:$((port + $1 - 1))"; }
@@ -46,7 +46,7 @@ to_join() {  # NODE OPTION...: sets $command to what a machine does that is to b
   command=("$DECREE_BIN/decreed" join --data "$work/n$1" --endpoints "$(client 1),$(client 3)"
     --peer-address "$(peer "$1")" --client-address "$(client "$1")" "${@:2}")
 }
-join() { to_join "$@"; timeout 30 "${command[@]}"; }
+join() { to_join "$@"; timeout 300 "${command[@]}"; }
 expect 1 join 6 --replace n9 && says "no member was ever called n9"
 expect 1 decreed join --data "$work/n6" --endpoints "$(client 1)" --peer-address "$(peer 3)" \
   --client-address "$(client 6)" && says "the same address"

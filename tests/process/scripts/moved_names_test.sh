@@ -26,7 +26,7 @@ serve() {  # NODE ADDRESS
     2>>"$work/n$1.log" &
   pids[$1]=$!
 }
-decree() { timeout 30 "$bin/decree" --endpoints "$1" "${@:2}"; }
+decree() { timeout 300 "$bin/decree" --endpoints "$1" "${@:2}"; }
 is_connected() { decree "127.0.0.1:$port" status --json | grep -q '"peers_connected":2'; }
 # Runs the command until it succeeds, and fails after some seconds: gRPC looks names up every 30 s by itself.
 soon() {

@@ -244,6 +244,51 @@ class Users(WithUsers):
             [file for file in self.work.glob("n1/**/*") if file.is_file() and b"-secret" in file.read_bytes()]
         )
 
+    def test_a_restarted_node_without_a_quorum_keeps_the_rights_that_it_has_applied(self):
+        self.start_with_users(count=3)
+        self.root("user", "revoke", "reader", "reader")
+        for node in self.nodes:
+            self.assertIn("denied", self.wire("reader", node).error("KV/Range", **NAMED))
+        for process in self.nodes.values():
+            process.kill()
+        self.nodes[1].wait()
+        self.start(1, CHEAP)
+        self.await_body(1, "/readyz", "no_quorum")
+        for user in None, "reader", "writer":
+            error = self.wire(user).error("decree.v1.KV/Get", read="READ_MODE_STALE", **NAMED)
+            self.assertEqual(error == "", user == "writer", error)
+
+    def test_a_node_that_joins_serves_nothing_without_a_login(self):
+        self.start_with_users()
+        addresses = [f"--peer-address={self.peer_address(2)}", f"--client-address={self.client_address(2)}"]
+        join = ["join", f"--data={self.work}/n2", f"--endpoints={self.client_address(1)}", *addresses]
+        subprocess.run([DECREED, *join, *self.login("root")], check=True, stdout=subprocess.DEVNULL)
+        self.stop(1)
+        self.start(2)
+        stranger = self.wire(None, 2)
+        self.assertNotEqual(stranger.error("decree.v1.KV/Get", read="READ_MODE_STALE", **NAMED), "")
+        self.assertNotEqual(stranger.error("decree.v1.Admin/ClearAlarms"), "")
+        self.assertIn("catching up", stranger.error("Watch/Watch", create_request=NAMED))
+        self.assertEqual(stranger.error("Maintenance/Status"), "")
+
+    def test_audit_lines_tell_names_and_rights_apart_at_any_log_level(self):
+        self.start_cluster("--log-level=error", count=1)
+        self.decree("role", "add", 'é" by="bob')
+        self.decree("role", "grant", 'é" by="bob', "read", "--single=k")
+        self.assertIn(r'role="\xc3\xa9\" by=\"bob" right=read on=key by=""', self.log(1))
+
+    def test_a_wait_outlasts_new_passwords_and_blanks_in_their_file(self):
+        self.start_with_users()
+        self.root("put", "l/holder", "")
+        (self.work / "blanks").write_text("writer-secret \t\n  \n")
+        login = ["--user=writer", f"--password-file={self.work}/blanks", f"--endpoints={self.client_address(1)}"]
+        waiter = self.spawn("waiter", [BIN / "decree", *login, "--timeout=1m", "lock", "l", "--ttl=5m", "--", "true"])
+        for _ in range(2):
+            wait_for(lambda: self.root("count", "l/").strip() == "2")
+            self.root("user", "passwd", "writer", "--new-password-file=-", input=b"writer-secret")
+        self.root("del", "l/holder")
+        self.assertEqual(waiter.wait(120), 0)
+
     def test_the_client_outlives_its_tokens(self):
         self.start_with_users("--token-ttl=1s")
         script = f"sleep 2.5; {BIN}/decree put k v --guard $DECREE_GUARD"
@@ -331,6 +376,21 @@ class Users(WithUsers):
         self.decree(*web, "put", "web/k", "v")
         self.assertIn("permission", self.failure(*web, "put", "web", "v"))
         self.assertEqual(self.decree(*web, "auth", "status"), "authentication is on; you are web\n")
+
+
+class Tokens(WithUsers):
+    def test_only_a_token_of_etcd_lasts_while_it_is_used(self):
+        self.start_with_users("--token-ttl=3s")
+        for sliding in "on", "off":
+            used, native = self.wire("reader"), self.wire(None)
+            login = native.call("decree.v1.Auth/Authenticate", user="reader", password="reader-secret")
+            native.metadata = [("token", login.token)]
+            errors = wait_for(
+                lambda wires=(native, used): (now := [w.error("KV/Range", **NAMED) for w in wires])[0] and now
+            )
+            self.assertEqual(errors[1] == "", sliding == "on")
+            self.stop(1)
+            self.start(1, CHEAP, "--token-ttl=3s", "--token-sliding=off")
 
 
 if __name__ == "__main__":

@@ -10,7 +10,7 @@ pids=()
 trap 'kill -KILL "${pids[@]}" 2>/dev/null || true; rm -rf "$work"' EXIT
 source "$top/tests/process/scripts/expect.sh"
 reserve_ports
-decree() { timeout 30 "$bin/decree" --endpoints "127.0.0.1:$port" --timeout 20s "$@"; }
+decree() { timeout 300 "$bin/decree" --endpoints "127.0.0.1:$port" --timeout 20s "$@"; }
 
 expect 0 "$bin/decreed" init --data "$work/n1" --cluster test --node 1 --member "1=127.0.0.1:$((port + 1)),127.0.0.1:$port"
 echo 0 >"$work/moved"

@@ -60,11 +60,12 @@ class Stream:
 
 
 class Wire:
-    def __init__(self, test, address, options=()):
+    def __init__(self, test, address, options=(), tls=None):
         usual = [("grpc.max_receive_message_length", -1), ("grpc.use_local_subchannel_pool", 1)]
         self.test = test
         self.metadata = []
-        self.channel = grpc.insecure_channel(address, [*usual, ("grpc.enable_http_proxy", 0), *options])
+        options = [*usual, ("grpc.enable_http_proxy", 0), *options]
+        self.channel = grpc.secure_channel(address, tls, options) if tls else grpc.insecure_channel(address, options)
         test.addCleanup(self.channel.close)
 
     def log_in(self, user, password):

@@ -60,6 +60,7 @@ class ClusterTest(unittest.TestCase):
         self.port = self.reserve_ports()
         self.nodes = {}
         self.launcher = []  # a command that runs each node
+        self.has_slow_disks = False  # allows `delay_syncs`
         self.addCleanup(self.print_logs_of_failure)
 
     def reserve_ports(self):
@@ -103,17 +104,24 @@ class ClusterTest(unittest.TestCase):
 
     def start(self, node, *flags, command="serve"):
         own = [f"--data={self.work}/n{node}", f"--listen-http={self.http_address(node)}"]
-        self.nodes[node] = self.spawn(f"n{node}", [*self.launcher, DECREED, command, *own, *flags])
+        slow = {"LD_PRELOAD": str(BIN / "libslow_sync.so"), "SYNC_DELAY": str(self.work / f"n{node}.delay")}
+        environment = os.environ | (slow if self.has_slow_disks else {})
+        self.nodes[node] = self.spawn(f"n{node}", [*self.launcher, DECREED, command, *own, *flags], env=environment)
+
+    def delay_syncs(self, seconds, *nodes):
+        for node in nodes:
+            (self.work / "delay").write_text(str(round(seconds * 1e6)))
+            (self.work / "delay").rename(self.work / f"n{node}.delay")
 
     def stop(self, node, how=signal.SIGTERM):
         self.nodes[node].send_signal(how)
         return self.nodes[node].wait(60)
 
-    def start_cluster(self, *flags, count=3, name="test"):
+    def start_cluster(self, *flags, count=3, name="test", init=("init",)):
         members = [f"--member={member}" for member in self.members(count)]
         for node in range(1, count + 1):
-            init = [DECREED, "init", f"--data={self.work}/n{node}", f"--cluster={name}", f"--node={node}", *members]
-            subprocess.run(init, check=True, stdout=subprocess.DEVNULL)
+            words = [DECREED, *init, f"--data={self.work}/n{node}", f"--cluster={name}", f"--node={node}", *members]
+            subprocess.run(words, check=True, stdout=subprocess.DEVNULL)
             self.start(node, *flags)
         self.await_ready(*self.nodes)
 

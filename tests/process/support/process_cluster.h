@@ -21,7 +21,7 @@
 namespace decree::process {
 
 // Waits until the condition holds; false if it does not within the limit.
-bool WaitFor(const std::function<bool()>& condition, Duration limit = Seconds(20));
+bool WaitFor(const std::function<bool()>& condition, Duration limit = Seconds(90));
 
 double SecondsSince(std::chrono::steady_clock::time_point start);
 

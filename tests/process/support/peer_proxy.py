@@ -15,6 +15,7 @@ class PeerProxy(socketserver.ThreadingTCPServer):
         self.target = ("127.0.0.1", target)
         self.passing = threading.Event()
         self.passing.set()
+        self.holds_at = None  # The first data with these bytes clears `passing`.
         threading.Thread(target=self.serve_forever, daemon=True).start()
         test.addCleanup(self.server_close)
         test.addCleanup(self.shutdown)
@@ -30,6 +31,9 @@ class PeerProxy(socketserver.ThreadingTCPServer):
         with contextlib.suppress(OSError):
             sink.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             while data := source.recv(1 << 16):
+                if self.holds_at and self.holds_at in data:
+                    self.holds_at = None
+                    self.passing.clear()
                 self.passing.wait()
                 sink.sendall(data)
         with contextlib.suppress(OSError):
