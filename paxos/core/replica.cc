@@ -513,7 +513,8 @@ void Replica::OnPromise(const Envelope& envelope, const Promise& promise, Time n
 
 void Replica::OnAccept(const Envelope& envelope, const Accept& accept, Time now, Output& out) {
   NoteRound(accept.ballot);
-  if (IsDiskStuck(now)) {
+  const bool is_backed_up = !leadership_ && DiskWait(now) > options_.election_timeout_min && !acceptor_.HasMemoryFor(0);
+  if (IsDiskStuck(now) || is_backed_up) {
     RARE_CASE("an Accept was dropped because the disk is stuck");
     return;
   }

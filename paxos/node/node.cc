@@ -453,12 +453,13 @@ Time Node::IsAloneFrom() const { return replica_.is_halted() ? Time::min() : rep
 void Node::LoseSight() {
   const Time now = clock_.Now();
   if (replica_.role() == Role::kLeader) led_until_ = now;
-  if (now >= LosesSightAt()) {
+  const bool is_left_behind = !proposed_.empty() && replica_.role() != Role::kLeader && replica_.IsStalled(now);
+  if (now >= LosesSightAt() || is_left_behind) {
     RARE_CASE("a former leader lost sight of what it had proposed");
     may_lose_sight_ = false;
     for (auto& [slot, commands] : std::exchange(proposed_, {})) {
       for (Proposed& command : commands) {
-        command.awaits_outcome && !replica_.is_halted()
+        command.awaits_outcome && !replica_.is_halted() && !is_left_behind
             ? proposed_[slot].push_back(std::move(command))
             : command.done({.kind = ProposalEnd::Kind::kUnknown, .answer = {}});
       }

@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <spawn.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -27,6 +28,7 @@ namespace decree::rpc::cli {
 namespace {
 
 constexpr int kPollMs = 20;
+constexpr int kWatchdogKilled = -1;
 // How long descendants may clean up after a signal, once the command itself has exited.
 constexpr Duration kCleanUpMax = Seconds(10);
 // timeout(1) sends each signal twice, and the second would interrupt the clean-up.
@@ -97,9 +99,12 @@ StatusOr<int> RunShell(const std::string& command, const Variables& variables, c
   close(pipe[1]);
   RETURN_IF_ERROR(started);
   std::optional<int> code;
+  bool has_deadline = false;
   // A background process of the command may still be writing.
   for (bool has_output = false; !code.has_value() || (has_output && process.survivors().empty());) {
     code = process.Poll();
+    if (InterruptedBy() != 0 && !std::exchange(has_deadline, true))
+      process.SetDeadline(PosixClock().Now() + kCleanUpMax);
     if (output == nullptr) continue;
     pollfd readable{.fd = pipe[0], .events = POLLIN};
     poll(&readable, 1, kPollMs);
@@ -143,6 +148,10 @@ Status GuardedProcess::Start(std::vector<std::string> words, const Variables& va
   pthread_sigmask(SIG_BLOCK, &all, &usual);
   posix_spawnattr_setsigmask(&attributes, &usual);
   posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
+  // Children that this process has inherited could not be told from the command's orphans.
+  siginfo_t ignored{};
+  adopts_orphans_ =
+      waitid(P_ALL, 0, &ignored, WEXITED | WNOHANG | WNOWAIT) != 0 && prctl(PR_SET_CHILD_SUBREAPER, 1) == 0;
   watchdog_ = fork();
   if (watchdog_ == 0) {
     close(socket_);
@@ -151,11 +160,14 @@ Status GuardedProcess::Start(std::vector<std::string> words, const Variables& va
   pthread_sigmask(SIG_SETMASK, &usual, nullptr);
   if (watchdog_ < 0) return absl::ErrnoToStatus(errno, "cannot start the watchdog process");
   std::move(release).Invoke();
-  return absl::ErrnoToStatus(ReceiveNumber(socket_, 0), StrCat("cannot run ", Escape(words.front())));
+  const int error = ReceiveNumber(socket_, 0);
+  command_ = ReceiveNumber(socket_, 0);
+  return absl::ErrnoToStatus(error, StrCat("cannot run ", Escape(words.front())));
 }
 
 GuardedProcess::~GuardedProcess() {
   if (has_terminal_) GiveTerminalTo(getpgrp());
+  prctl(PR_SET_CHILD_SUBREAPER, 0);
   if (watchdog_ > 0) {
     kill(is_detached_ ? watchdog_ : -watchdog_, SIGKILL);
     while (waitpid(watchdog_, nullptr, 0) < 0 && errno == EINTR) continue;
@@ -170,6 +182,11 @@ void GuardedProcess::SetDeadline(Time deadline) {
 }
 
 void GuardedProcess::Signal(int signal) {
+  if (signal == SIGUSR1 || signal == SIGUSR2) {
+    // These mean something only to the command itself, and do not ask it to stop.
+    if (command_ > 0 && !exit_code_.has_value()) kill(command_, signal);
+    return;
+  }
   const Time now = PosixClock().Now();
   if (std::exchange(last_signal_, signal) == signal && now - signalled_at_ < kSameSignalWithin) return;
   signalled_at_ = now;
@@ -178,15 +195,17 @@ void GuardedProcess::Signal(int signal) {
   VisitDescendants(watchdog_, [&](pid_t pid, std::string_view) {
     if (getpgid(pid) != watchdog_) outside_group.push_back(pid);
   });
-  for (const pid_t pid : outside_group) kill(pid, signal);
+  // A shell whose child ends first would run its next line.
+  if (command_ > 0 && std::erase(outside_group, command_) > 0) kill(command_, signal);
   kill(-watchdog_, signal);
+  for (const pid_t pid : outside_group) kill(pid, signal);
 }
 
 std::optional<int> GuardedProcess::Poll() {
   while (const int signal = TakeSignal()) Signal(signal);
   if (!exit_code_.has_value() || last_signal_ != 0) {
     pollfd status{.fd = exit_code_.has_value() ? -1 : socket_, .events = POLLIN};
-    if (poll(&status, 1, kPollMs) > 0) OnStatus(ReceiveNumber(socket_, SIGKILL));
+    if (poll(&status, 1, kPollMs) > 0) OnStatus(ReceiveNumber(socket_, kWatchdogKilled));
   }
   if (!exit_code_.has_value() || last_signal_ == 0) return exit_code_;
   if (PosixClock().Now() < exited_at_ + kCleanUpMax && SignalDescendants(watchdog_, 0) > 0) return std::nullopt;
@@ -200,11 +219,17 @@ std::optional<int> GuardedProcess::Poll() {
 }
 
 void GuardedProcess::OnStatus(int status) {
+  if (status == kWatchdogKilled) {
+    kill(-watchdog_, SIGKILL);
+    if (adopts_orphans_) KillDescendants(getpid());
+    status = SIGKILL;
+  }
   if (!WIFSTOPPED(status)) {
     exit_code_ = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
     exited_at_ = PosixClock().Now();
     // Ctrl-C reaches only the command once that has the terminal.
     if (has_terminal_ && last_signal_ == 0 && exit_code_ == 128 + SIGINT) Signal(SIGINT);
+    if (exit_code_ == 128 + SIGUSR1 || exit_code_ == 128 + SIGUSR2) Signal(SIGTERM);
   } else if (WSTOPSIG(status) != SIGSTOP) {
     // The command wants the terminal, or was suspended there, where no shell could resume it.
     GiveTerminalTo(watchdog_);

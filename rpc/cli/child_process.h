@@ -52,7 +52,9 @@ class GuardedProcess {
   void OnStatus(int status);
   void GiveTerminalTo(pid_t group);
 
-  pid_t watchdog_ = 0;  // also the process group
+  pid_t command_ = 0;
+  bool adopts_orphans_ = false;  // If the watchdog is killed, its descendants become ours.
+  pid_t watchdog_ = 0;           // also the process group
   int socket_ = -1;
   std::optional<int> exit_code_;
   Time exited_at_;

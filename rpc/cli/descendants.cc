@@ -71,9 +71,8 @@ bool DescendsFrom(int proc, pid_t pid, pid_t root) {
   return pid != root && ancestor == root;
 }
 
-}  // namespace
-
-void VisitDescendants(pid_t root, absl::FunctionRef<void(pid_t, std::string_view)> visit) {
+// Includes zombies. The first argument of `visit` is the open /proc.
+void ScanDescendants(pid_t root, absl::FunctionRef<void(int, pid_t)> visit) {
   const int proc = open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (proc < 0) return;
   alignas(dirent64) std::array<char, 32 << 10> entries{};
@@ -82,11 +81,27 @@ void VisitDescendants(pid_t root, absl::FunctionRef<void(pid_t, std::string_view
       const auto& entry = *reinterpret_cast<const dirent64*>(&entries[at]);
       at += entry.d_reclen;
       const pid_t pid = NumberAt(entry.d_name);
-      if (pid <= 0 || !DescendsFrom(proc, pid, root)) continue;
-      if (const ProcessStat stat(proc, pid); !stat.has_exited()) visit(pid, stat.name());
+      if (pid > 0 && DescendsFrom(proc, pid, root)) visit(proc, pid);
     }
   }
   close(proc);
+}
+
+// A script that keeps restarting itself escapes a scan, but not a signal to its group.
+void KillOtherGroups(pid_t root) {
+  ScanDescendants(root, [root](int proc, pid_t pid) {
+    const pid_t group = getpgid(pid);
+    if (group <= 1 || group == root || group == getpgrp()) return;
+    if (getpgid(group) < 0 || DescendsFrom(proc, group, root)) kill(-group, SIGKILL);
+  });
+}
+
+}  // namespace
+
+void VisitDescendants(pid_t root, absl::FunctionRef<void(pid_t, std::string_view)> visit) {
+  ScanDescendants(root, [visit](int proc, pid_t pid) {
+    if (const ProcessStat stat(proc, pid); !stat.has_exited()) visit(pid, stat.name());
+  });
 }
 
 int SignalDescendants(pid_t root, int signal) {
@@ -98,7 +113,11 @@ int SignalDescendants(pid_t root, int signal) {
 void KillDescendants(pid_t root) {
   constexpr int kRoundsMax = 300;
   constexpr int kPauseMs = 10;
-  for (int round = 0; round < kRoundsMax && SignalDescendants(root, SIGKILL) > 0; ++round) poll(nullptr, 0, kPauseMs);
+  for (int round = 0; round < kRoundsMax; ++round) {
+    KillOtherGroups(root);
+    if (SignalDescendants(root, SIGKILL) == 0 && round > 0) return;
+    poll(nullptr, 0, kPauseMs);
+  }
 }
 
 }  // namespace decree::rpc::cli

@@ -38,14 +38,14 @@ void RunWatchdog(int socket, const WatchedCommand& command, Time deadline) {
   pid_t child = 0;
   ReportNumber(socket, posix_spawnp(&child, command.words[0], command.files, command.attributes, command.words,
                                     command.environment));
+  ReportNumber(socket, child);
   close(command.output);
   sigset_t exits;
   sigemptyset(&exits);
   sigaddset(&exits, SIGCHLD);
   std::array<pollfd, 2> inputs{
       {{.fd = socket, .events = POLLIN}, {.fd = signalfd(-1, &exits, SFD_NONBLOCK), .events = POLLIN}}};
-  for (Duration left = Duration::zero(); true; left = deadline - PosixClock().Now()) {
-    if (left < Duration::zero()) KillDescendants(getpid());
+  for (Duration left = Duration::zero(); left >= Duration::zero(); left = deadline - PosixClock().Now()) {
     // The timeout of poll does not count the time for which the machine is suspended.
     poll(inputs.data(), inputs.size(), static_cast<int>(std::clamp<int64_t>(ToMilliseconds(left) + 1, 5, 100)));
     if (inputs[0].revents != 0 && read(socket, &deadline, sizeof(deadline)) <= 0) break;
@@ -55,12 +55,10 @@ void RunWatchdog(int socket, const WatchedCommand& command, Time deadline) {
     for (pid_t changed = 0; (changed = waitpid(-1, &status, WNOHANG | WUNTRACED)) > 0;) {
       if (changed == child) ReportNumber(socket, status);
     }
-    // Without /proc, only the process group can be killed, which includes this process.
-    if (left < Duration::zero() && access("/proc/self", F_OK) != 0) break;
-    if (left < Duration::zero()) deadline = kTimeNever;
   }
   KillDescendants(getpid());
   VisitDescendants(getpid(), NameSurvivor);
+  ReportNumber(socket, SIGKILL);
   kill(0, SIGKILL);
   _exit(1);
 }

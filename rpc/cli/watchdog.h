@@ -3,7 +3,7 @@
 // descendants at a deadline or when `decree` is gone. That works even if `decree` is killed or stopped.
 //
 // Over its socket it receives deadlines, as `Time` of `PosixClock`. It sends an `int` with the error number of the
-// start, and then one with each wait status of the command.
+// start, one with the command's pid, and then one with each wait status of the command.
 
 #include <spawn.h>
 

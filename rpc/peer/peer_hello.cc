@@ -68,7 +68,8 @@ Status CheckHello(const v1::PeerHello& hello, const PeerIdentity& own, const pax
   if (hello.founding() != own.founding) {
     return Mismatch("n", hello.from(), " and n", self,
                     " were formatted with different members, addresses, quorums or lease, by different versions, "
-                    "or restored from different backups; format the wrong one anew with the same as the others, or, if "
+                    "or restored from different backups or with another --revision-min; format the wrong one anew with "
+                    "the same as the others, or, if "
                     "it has lost its disk, let it join instead (`decreed join --replace`)");
   }
   const bool is_possible = hello.from() != 0 && hello.from() < configuration.NextId().value() + kUnheardOfMax;

@@ -107,7 +107,9 @@ class EtcdMirror {
   // Returns false if the `--finish` that has displaced this mirror fails. The leases are still renewed meanwhile.
   StatusOr<bool> AwaitFinish() {
     for (bool is_first = true; InterruptedBy() == 0; std::this_thread::sleep_for(Milliseconds(100))) {
-      ASSIGN_OR_RETURN(const v1::GetResponse marker, client_.Get(kMirrorKey));
+      StatusOr<v1::GetResponse> read = client_.Get(kMirrorKey);
+      if (absl::IsUnavailable(read.status()) || absl::IsDeadlineExceeded(read.status())) continue;
+      ASSIGN_OR_RETURN(const v1::GetResponse marker, std::move(read));
       const uint64_t run = MirrorMarker::Decode(marker.kv().value()).run;
       if (!marker.found() || run == MirrorMarker::kVacant) return !marker.found();
       if (run <= MirrorMarker::kFollowingMax)

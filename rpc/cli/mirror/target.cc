@@ -144,8 +144,7 @@ StatusOr<uint64_t> MirrorTarget::ReplaceMarker(const v1::GetResponse& marker) {
 
 bool MirrorTarget::Vacate() {
   // The next claim looks for other clients' writes only after the marker's revision.
-  if (has_claimed_) Flush().IgnoreError();
-  if (has_claimed_)
+  if (has_claimed_ && Flush().ok())
     client_.Txn(ReplacementOf(marker_.run, {.source = marker_.source, .run = MirrorMarker::kVacant})).IgnoreError();
   return has_claimed_;
 }

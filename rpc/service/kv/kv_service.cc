@@ -298,7 +298,13 @@ void KvService::ServeRead(const CallPtr<Request, Response>& call, const Status& 
   ReadRequest read = ReadRequest::Of(request.read(), request.freshness(), MayForward(request), *time_left);
   read.requester = call.get();
   if (!access_.FindDenial(*call, check_rights).has_value()) return WhenFresh(read, call, std::move(answer));
-  access_.RequireCurrent(call, check_rights, [this, read, call, answer] { WhenFresh(read, call, answer); });
+  const auto serve = [this, read, call, answer] { WhenFresh(read, call, answer); };
+  if (request.read() == v1::READ_MODE_LINEARIZABLE) return access_.RequireCurrent(call, check_rights, serve);
+  // A read that needs no leader does not wait for one just to be denied.
+  access_.Refresh(*time_left, [this, call, check_rights, serve](std::optional<Failure> failure) {
+    if (!failure.has_value()) failure = access_.FindDenial(*call, check_rights);
+    failure.has_value() ? call->Fail(*failure) : serve();
+  });
 }
 
 void KvService::WhenLinearizable(const AnyCallPtr& call, std::function<void()> read) {

@@ -55,10 +55,7 @@ class LockService::Waiter final : public LockQueue::Listener, public std::enable
 
   void Start() {
     ++service_.waiters_;
-    const auto self = shared_from_this();
-    const AnyCallPtr check = MakeSubCall<v1::GetResponse>(caller_, v1::GetRequest(), nullptr,
-                                                          [self](const Failure& failure) { self->Fail(failure); });
-    service_.kv_.access().Require(check, NeedsQueueOf(request_.name()), [self] { self->Enqueue(); });
+    AwaitLeader();
   }
 
   void Cancel() {
@@ -68,6 +65,18 @@ class LockService::Waiter final : public LockQueue::Listener, public std::enable
   }
 
  private:
+  // The requests that follow have short deadlines of their own.
+  void AwaitLeader() {
+    const auto self = shared_from_this();
+    failure_ = service_.watches_.FindObstacle(/*needs_quorum=*/false);
+    if (is_cancelled() || failure_.has_value()) return End();
+    if (caller_->Identity().WaitsForLeader() && service_.kv_.leadership().LiveLeader() == paxos::kNoNode)
+      return service_.RetryLater([self] { self->AwaitLeader(); });
+    const AnyCallPtr check = MakeSubCall<v1::GetResponse>(caller_, v1::GetRequest(), nullptr,
+                                                          [self](const Failure& failure) { self->Fail(failure); });
+    service_.kv_.access().Require(check, NeedsQueueOf(request_.name()), [self] { self->Enqueue(); });
+  }
+
   void Enqueue() {
     service_.Join(caller_, request_.name(), key_, shared_from_this(), queue_);
     if (failure_.has_value()) return End();

@@ -111,6 +111,14 @@ class Locks(OneNode):
             holder.wait(120)
             self.assertEqual((self.decree("get", "cleaned"), self.decree("list", "l/")), (str(count), ""))
 
+    def test_the_command_ends_when_its_watchdog_is_killed(self):
+        holder, pid = self.hold("5m")
+        watchdog = pid
+        while Path(f"/proc/{watchdog}/comm").read_text() != "lock-watchdog\n":
+            watchdog = int(Path(f"/proc/{watchdog}/stat").read_text().split()[3])
+        os.kill(watchdog, signal.SIGKILL)
+        self.assertEqual((holder.wait(120), is_running(pid)), (137, False))
+
     def test_a_daemon_outlives_a_normal_exit(self):
         daemon = "setsid -f sh -c 'echo $$; exec sleep 120 >/dev/null' | head -n 1"
         pid = int(self.decree("lock", "l", "--", "sh", "-c", daemon))

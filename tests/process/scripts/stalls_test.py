@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Paused nodes, held links and slow disks, as a client sees them that never retries."""
 
+import contextlib
 import signal
 import time
 import unittest
@@ -62,13 +63,25 @@ class Pauses(ThreeNodes):
         self.signal(signal.SIGCONT, self.second)
         self.assertRaises(grpc.RpcError, next, waiter)
 
+    def test_a_lock_call_waits_for_a_leader(self):
+        wire = self.wires[self.second]
+        wire.call("Lease/LeaseGrant", ID=1, TTL=600)
+        self.signal(signal.SIGSTOP, self.first, self.third)
+        self.await_body(self.second, "/readyz", "no_quorum")
+        lock = wire.start("Lock/Lock", name=b"l", lease=1)
+        time.sleep(8)  # Longer than the deadlines of the node's own requests.
+        self.signal(signal.SIGCONT, self.first, self.third)
+        self.assertEqual(next(lock).key, b"l/1")
+
     def test_open_streams_get_a_grace_period(self):
         waiter, watch = self.hold_and_wait(), self.wires[self.second].watch(HAS_LEADER, key=b"k")
         began = time.monotonic()
         self.signal(signal.SIGSTOP, self.first, self.third)
         wait_for(lambda: waiter.done() or watch.responses.done())
         self.assertGreater(time.monotonic() - began, 3)
-        self.assertEqual({waiter.details(), watch.responses.details()}, {"etcdserver: no leader"})
+        self.assertEqual(watch.responses.details(), "etcdserver: no leader")
+        # The key stays in the queue, so the error must not say that nothing was done.
+        self.assertIn("previous leader failure", waiter.details())
 
 
 class HeldLinks(ThreeNodes):
@@ -116,6 +129,15 @@ class Disks(ThreeNodes):
             time.sleep(0.03)
         self.assertEqual(len({next(put).header.revision for put in puts}), len(puts))
         self.assertIn("reason=disk_stuck", self.log(self.first))
+
+    def test_a_former_leader_with_a_hung_disk_holds_no_write(self):
+        self.delay_syncs(300, self.first)
+        puts = [self.wires[self.second].start("KV/Put", key=b"k") for _ in range(8)]
+        wait_for(lambda: self.get(self.first, "/readyz")[0] == 503)
+        for put in puts:
+            with contextlib.suppress(grpc.RpcError):
+                list(put)
+            self.assertGreater(put.time_remaining(), 60)
 
     def test_a_node_with_a_hung_disk_sends_its_clients_away(self):
         wire = self.wires[self.second]

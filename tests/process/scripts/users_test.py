@@ -257,6 +257,7 @@ class Users(WithUsers):
         for user in None, "reader", "writer":
             error = self.wire(user).error("decree.v1.KV/Get", read="READ_MODE_STALE", **NAMED)
             self.assertEqual(error == "", user == "writer", error)
+        self.assertEqual(self.wire(None).error("KV/Range", serializable=True, **NAMED), "etcdserver: no leader")
 
     def test_a_node_that_joins_serves_nothing_without_a_login(self):
         self.start_with_users()

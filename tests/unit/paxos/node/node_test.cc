@@ -187,7 +187,7 @@ TEST_F(NodeTest, WithAFullDiskItVotesAsSoonAsThereIsRoom) {
   };
   log.is_full = true;
   accept(1);
-  Pass(*node, Seconds(1));
+  Pass(*node, Options().StallTimeout() + Seconds(1));
   // Memory is not to fill up in its place.
   accept(2);
   EXPECT_EQ(node->replica().acceptor().last_slot(), Slot(1));
@@ -282,8 +282,9 @@ TEST_F(NodeTest, ALeaderLeadsOnWhileItsReadsEnd) {
   EXPECT_EQ(node->replica().role(), Role::kLeader);
   node->Propose("hangs", kTimeNever, [](ProposalEnd) {});
   node->Turn();
-  Pass(*node, Seconds(1));
-  EXPECT_NE(node->replica().role(), Role::kLeader);
+  EXPECT_FALSE(node->replica().IsStalled(clock_.now));
+  Pass(*node, Options().StallTimeout() + Seconds(1));
+  EXPECT_TRUE(node->replica().IsStalled(clock_.now));
 }
 
 TEST_F(NodeTest, AFullDiskEndsItsLeadership) {
@@ -298,15 +299,15 @@ TEST_F(NodeTest, AFullDiskEndsItsLeadership) {
 }
 
 // The log may still have room, in a segment that was made ahead.
-TEST_F(NodeTest, AStoreWithoutRoomEndsItsLeadership) {
+TEST_F(NodeTest, AStoreWithoutRoomStallsASoleVoter) {
   check::LogInMemory log(1, Voters(1));
   EchoMachine machine;
   const auto node = Start(log, machine);
   LeadAndExecute(*node, {"a"});
   machine.is_full = true;
   node->Propose("b", kTimeNever, [](ProposalEnd) {});
-  Pass(*node, Seconds(3));
-  EXPECT_EQ(node->replica().role(), Role::kFollower) << "nor does it stand again";
+  Pass(*node, Options().StallTimeout() + Seconds(1));
+  EXPECT_TRUE(node->replica().IsStalled(clock_.now));
   machine.is_full = false;
   LeadAndExecute(*node, {"c"});
   EXPECT_THAT(machine.commands, ElementsAre("a", "b", "c"));
@@ -445,7 +446,7 @@ TEST_F(NodeTest, RefusesADirectoryThatWasFormattedAnew) {
 
 // What follows a configuration may be for newer versions only, also where it is applied again.
 TEST_F(NodeTest, AnOldVersionAppliesNothingAfterAnUpgrade) {
-  const FeatureLevel newer{.number = 9, .version = "9.0"};
+  const FeatureLevel newer{.number = kSpokenLevel + 1, .version = "9.0"};
   Configuration upgraded = Voters(3);
   upgraded.level = newer;
   const Ballot ballot = B(1, 3);
@@ -468,7 +469,7 @@ TEST_F(NodeTest, AnOldVersionAppliesNothingAfterAnUpgrade) {
 
 TEST_F(NodeTest, AnOldVersionAppliesNothingToAStateThatIsNewerAlready) {
   Configuration members = Voters(1);
-  members.level = {.number = 9, .version = "9.0"};
+  members.level = {.number = kSpokenLevel + 1, .version = "9.0"};
   check::LogInMemory log(1, members);
   {
     EchoMachine machine;

@@ -86,7 +86,8 @@ TEST_F(SnapshotTransferTest, AStateForANewerVersionEndsTheProcess) {
     machine_ = EchoMachine();
     machine_.configuration_of_others = members.Encode();
     check::LogInMemory log(1, Voters(3));
-    node_ = Start(log, machine_);
+    // The read must outlast the transfer, which would otherwise count as a stall.
+    node_ = Start(log, machine_, {.election_timeout_max = Seconds(5)});
     node_->OnMessage(From(3, 1, Heartbeat{.ballot = ballot_, .chosen_index = Slot(4)}));
     std::string read;
     node_->Read([&](ReadEnd end) { read = end.granted ? "granted" : "refused"; });
