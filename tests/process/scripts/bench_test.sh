@@ -12,13 +12,13 @@ source "$top/tests/process/scripts/expect.sh"
 reserve_ports
 bench() { timeout 300 "$DECREE_BIN/decree-bench" --keys 200 --warm-up 0 --duration 0.6 "$@"; }
 
-nodes=1 loads=(mixed txn) unary_loads=(put)
+loads=(mixed txn) unary_loads=(put)
 if [ -n "${3:-}" ]; then
-  nodes=3 loads=(put get stale-get swap modify insert add range txn count mixed ycsb-{a..f})
+  loads=(put get stale-get swap modify insert add range txn count mixed ycsb-{a..f})
   unary_loads=(put get stale-get swap add range txn)
 fi
 
-expect 0 cluster up --base-port "$port" --nodes "$nodes"
+expect 0 cluster up --base-port "$port"
 endpoints=$(tail -n 1 "$work/out" | sed 's/.*=//')
 bench_here() { bench --endpoints "$endpoints" "$@"; }
 

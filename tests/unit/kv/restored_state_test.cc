@@ -111,8 +111,8 @@ TEST_F(RestoredStateTest, JumpsOncePerRestoreAndKeepsTheHistoryReadable) {
   const uint64_t jumped = target_->ApplyOne(JumpCommand(kClockUs + 7)).revision();
   EXPECT_EQ(jumped, kClockUs + RevisionJumps::kDistanceMin + 7);
   EXPECT_EQ(target_->ApplyOne(PutCommand("key30", "new")).revision(), jumped + 1);
-  for (const uint64_t revision : {before, before + 1, jumped})
-    EXPECT_EQ(All(*target_, revision), All(*source_, before));
+  for (const uint64_t revision : {before, jumped}) EXPECT_EQ(All(*target_, revision), All(*source_, before));
+  EXPECT_NE(All(*target_, before + 1).find("this cluster never had it"), std::string::npos);
 
   target_->ApplyOne(CompactCommand(jumped + 1));
   while (target_->RemoveSome()) {
