@@ -17,7 +17,7 @@ RUN --mount=type=bind,from=build,source=/decree.deb,target=/tmp/decree.deb \
 COPY --chmod=755 deploy/docker/healthcheck.sh /usr/local/bin/decree-healthcheck
 
 USER 10001:10001
-ENV DECREED_DATA=/var/lib/decree DECREED_LISTEN_CLIENT=:7001 DECREED_LISTEN_PEER=:7101 \
+ENV DECREED_DATA=/var/lib/decree DECREED_LISTEN_CLIENT=0.0.0.0:7001 DECREED_LISTEN_PEER=0.0.0.0:7101 \
     DECREED_LISTEN_HTTP=127.0.0.1:7201 DECREE_ENDPOINTS=127.0.0.1:7001
 # A cluster of one node, unless these are set otherwise.
 ENV DECREED_CLUSTER=decree DECREED_MEMBERS=1=127.0.0.1:7101,127.0.0.1:7001 DECREED_SELF=127.0.0.1:7101

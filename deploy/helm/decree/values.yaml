@@ -30,6 +30,9 @@ clusterDomain: cluster.local
 # Lets `helm upgrade` restart pods while another is not ready, which can cost the quorum. Only for repairs.
 allowDegradedUpgrade: false
 
+# Where the pods listen. In an IPv6 cluster, set "[::]", which also accepts IPv4.
+listenHost: 0.0.0.0
+
 # More options of decreed, for example election-timeout-min: 2s.
 options: {}
 

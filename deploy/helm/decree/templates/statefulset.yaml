@@ -52,9 +52,9 @@ spec:
             - --members={{ include "decree.members" . }}
             - --self=$(POD_NAME).{{ include "decree.domain" . }}:7101
             - --rejoin={{ ternary "on" "off" .Values.rejoin }}
-            - --listen-client=:7001
-            - --listen-peer=:7101
-            - --listen-http=:7201
+            - --listen-client={{ .Values.listenHost | default "0.0.0.0" }}:7001
+            - --listen-peer={{ .Values.listenHost | default "0.0.0.0" }}:7101
+            - --listen-http={{ .Values.listenHost | default "0.0.0.0" }}:7201
             {{- if .Values.tls.secretName }}
             {{- range list "client" "peer" }}
             - --{{ . }}-cert=/etc/decree/tls/tls.crt
