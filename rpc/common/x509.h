@@ -17,6 +17,7 @@ struct Validity {
   // From then on a renewal is overdue: for the last quarter of the lifetime, and at most 30 days.
   std::time_t renew_by = 0;
 
+  // NOLINTNEXTLINE(modernize-use-nullptr): the generated code compares an ordering with 0.
   auto operator<=>(const Validity&) const = default;
 };
 

@@ -40,6 +40,8 @@ LockService::Cancel CancellerOf(const std::shared_ptr<Operation>& operation) {
 // A client may repeat the call at another node before this one notices that the client has gone. Every call therefore
 // writes the key anew, and deletes it only while its own write is the latest. The write of an abandoned call may
 // reach the log after that of its repetition, so it takes effect only if the key is unchanged since it was sent.
+// Otherwise either call may be the abandoned one, so this one stands by, and writes again once the key is first or
+// gone.
 //
 // The queue may replay the past. A waiter that is first there succeeds only after a linearizable read shows its key.
 class LockService::Waiter final : public LockQueue::Listener, public std::enable_shared_from_this<Waiter> {
@@ -84,6 +86,7 @@ class LockService::Waiter final : public LockQueue::Listener, public std::enable
   }
 
   void WriteKey() {
+    is_waiting_ = false;
     v1::TxnRequest txn;
     v1::Compare& is_unchanged = *txn.add_compares();
     is_unchanged.set_key(key_);
@@ -93,11 +96,12 @@ class LockService::Waiter final : public LockQueue::Listener, public std::enable
     put.set_key(key_);
     put.set_value(request_.value());
     put.set_lease(request_.lease());
+    txn.add_otherwise()->mutable_get()->set_key(key_);
     const auto on_response = [this](const v1::TxnResponse& response) {
-      written_at_ = response.header().revision();
-      if (!response.succeeded()) return is_cancelled() || failure_.has_value() ? End() : WriteKey();
-      std::string().swap(*request_.mutable_value());
-      is_creator_ = response.results(0).put().version() == 1;
+      is_standing_by_ = !response.succeeded();
+      written_at_ = is_standing_by_ ? response.results(0).get().kv().mod_revision() : response.header().revision();
+      if (!is_standing_by_) std::string().swap(*request_.mutable_value());
+      is_creator_ = !is_standing_by_ && response.results(0).put().version() == 1;
       is_waiting_ = true;
       OnChange();
     };
@@ -120,6 +124,11 @@ class LockService::Waiter final : public LockQueue::Listener, public std::enable
     }
     if (queue_->revision() < written_at_) return;
     const v1::KeyValue* const own = queue_->Find(key_);
+    if (is_standing_by_) {
+      if (is_cancelled()) return End();
+      if (own == nullptr || own == queue_->Holder() || request_.no_wait()) WriteKey();
+      return;
+    }
     if (own == nullptr || own->create_revision() > written_at_) return Fail(LockLost());
     if (own == queue_->Holder() && !is_cancelled()) return Confirm(own->create_revision());
     if (own == queue_->Holder() && !is_creator_) return End();
@@ -220,6 +229,7 @@ class LockService::Waiter final : public LockQueue::Listener, public std::enable
   uint64_t confirmed_at_ = 0;
   int withdrawals_ = 0;
   bool is_creator_ = false;
+  bool is_standing_by_ = false;
   bool is_waiting_ = false;  // The key is written, and no other request is in progress.
 };
 

@@ -88,6 +88,25 @@ class HeldLinks(ThreeNodes):
     def start(self, node, *flags):
         super().start(node, f"--listen-peer=127.0.0.1:{self.port + 150 + node}", *flags)
 
+    def test_an_abandoned_lock_call_does_not_evict_its_repetition(self):
+        proxies = {node: PeerProxy(self, self.port + 50 + node, self.port + 150 + node) for node in (1, 2, 3)}
+        self.start_cluster()
+        self.connect()
+        leader, follower = self.wires[self.first], self.wires[self.second]
+        self.hold_and_wait()
+        proxies[self.first].holds_at = b"l/3"
+        abandoned = follower.start("Lock/Lock", name=b"l", lease=3)
+        wait_for(lambda: not proxies[self.first].passing.is_set())
+        repeated = leader.start("Lock/Lock", name=b"l", lease=3)
+        time.sleep(0.2)  # Usually enough for the repetition to reach the log first. Either order must work.
+        proxies[self.first].passing.set()
+        for _ in range(3):
+            follower.call("KV/Put", key=b"k")
+        abandoned.cancel()
+        for lease in 1, 2:
+            follower.call("Lease/LeaseRevoke", ID=lease)
+        self.assertEqual(next(repeated).key, b"l/3")
+
     def test_a_leader_reports_the_outcome_of_a_write_after_it_has_stepped_down(self):
         proxies = {node: PeerProxy(self, self.port + 50 + node, self.port + 150 + node) for node in (1, 2, 3)}
         self.start_cluster()
