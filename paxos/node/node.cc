@@ -453,7 +453,9 @@ Time Node::IsAloneFrom() const { return replica_.is_halted() ? Time::min() : rep
 void Node::LoseSight() {
   const Time now = clock_.Now();
   if (replica_.role() == Role::kLeader) led_until_ = now;
-  const bool is_left_behind = !proposed_.empty() && replica_.role() != Role::kLeader && replica_.IsStalled(now);
+  // A former leader whose disk is only slow needs several syncs to learn the outcomes.
+  const bool is_left_behind =
+      !proposed_.empty() && replica_.IsStalled(now) && now > led_until_ + 3 * options_.StallTimeout();
   if (now >= LosesSightAt() || is_left_behind) {
     RARE_CASE("a former leader lost sight of what it had proposed");
     may_lose_sight_ = false;
