@@ -12,6 +12,7 @@ import sys
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 import interface
 from fixture_cluster import PASSWORD, RECORDED_SUBNET, FixtureCluster, call_kv, run, wait_for
@@ -97,6 +98,8 @@ class Export(unittest.TestCase):
 
 class Configuration(unittest.TestCase):
     def setUp(self):
+        # tests/run.sh sets this, and it would override the file.
+        self.enterContext(mock.patch.dict(os.environ)).pop("DECREED_FRONT_THREADS", None)
         self.settings = interface.settings_of((FIXTURES / "decreed.toml").read_text())
         self.plain = {name: value.strip('"') for name, value in self.settings.items()}
 
