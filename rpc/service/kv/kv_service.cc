@@ -23,6 +23,8 @@ static_assert(kClientBytesMax <= kv::kOwnerBytesMax, "a client owns its sessions
 
 // The longest deadline that is honoured.
 constexpr Duration kTimeLeftMax = Seconds(3600);
+// How long the response to an executed write waits for its previous record: enough for a failover.
+constexpr Duration kRecordWaitMax = Seconds(3);
 
 template <typename Request>
 bool MayForward(const Request& request) {
@@ -205,7 +207,9 @@ void KvService::FinishTelling(const CallPtr<Request, Response>& call, const v1::
   if (HasRecords(result)) return TellWhenRoom(call, result);
   RARE_CASE("a write's previous record has not come here yet");
   // Whatever may be read now by a linearizable read includes the records. If nothing may, they are omitted.
-  reader_.Start({.time_left = call->answer_by() - loop_.Now(), .requester = call.get()},
+  Duration wait = call->answer_by() - loop_.Now();
+  if (!call->Identity().WaitsForLeader()) wait = std::min(wait, kRecordWaitMax);
+  reader_.Start({.time_left = wait, .requester = call.get(), .outlasts_election = true},
                 [this, call, result](const std::optional<Failure>&, const Assurance&) { TellWhenRoom(call, result); });
 }
 

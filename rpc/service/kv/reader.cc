@@ -124,7 +124,8 @@ class Reader::Read : public std::enable_shared_from_this<Read> {
   bool WaitsForLeader() const {
     const Requester* const requester = request_.requester;
     return requester != nullptr && !IsLocal(request_.demand.mode) && !requester->IsGone() &&
-           !reader_.node_.replica().is_halted() && requester->Identity().WaitsForLeader();
+           !reader_.node_.replica().is_halted() &&
+           (request_.outlasts_election || requester->Identity().WaitsForLeader());
   }
 
   void GiveUp() {

@@ -129,7 +129,7 @@ void Load::Carry(Client& client, const ReadOptions& read, Operation& operation) 
       if (!TakeEnding(swap, operation, seen_)) break;
       operation.changed = swap->swapped();
       operation.version = swap->swapped() ? swap->version() : 0;
-      operation.tells_cell = true;
+      operation.tells_cell = !swap->current_omitted();
       if (swap->has_current()) operation.cell = MakeCell(swap->current());
       break;
     }
