@@ -126,7 +126,8 @@ endfunction()
 add_classes(cluster 1 bootstrap/Bootstrap certificates/Makes coordination/Commands coordination/Locks http/Metrics
   http/Probes http/Process http/Server recipes/Barriers recipes/Permits recipes/Queues stalls/HeldLinks stalls/Pauses
   users/Rules users/Users)
-add_classes(long-cluster 3 bootstrap/CatchingUp certificates/Expiry http/CatchingUp stalls/Disks users/Tokens)
+add_classes(long-cluster 3 bootstrap/CatchingUp certificates/Expiry http/CatchingUp stalls/Disks stalls/LongPauses
+  users/Tokens)
 add_script(bench_faults long-cluster RUN_SERIAL TRUE)
 add_script(distance long-cluster RUN_SERIAL TRUE)
 add_library(moved_wall_clock SHARED support/moved_wall_clock.cc)

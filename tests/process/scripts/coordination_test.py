@@ -135,6 +135,24 @@ class Locks(OneNode):
             self.assertEqual(parent.wait(120), -number)
             wait_for(lambda pid=pid: not is_running(pid))
 
+    def test_a_command_that_keeps_restarting_itself_is_stopped(self):
+        # Every generation inherits the pipe, so it closes only when the last one is gone.
+        (self.work / "hop").write_text(f"sh {self.work}/hop &")
+        script = f"trap '' TERM; setsid sh {self.work}/hop; echo ready; exec sleep 300"
+        holder = subprocess.Popen([*self.command, "lock", "l", "--", "sh", "-c", script], stdout=subprocess.PIPE)
+        holder.stdout.readline()
+        holder.kill()
+        self.assertEqual(holder.communicate(timeout=120)[0], b"")
+
+    def test_an_interrupted_command_does_not_acknowledge_its_item(self):
+        self.decree("queue", "push", "q", "item")
+        script = "timeout 300 sh -c 'echo ready; exec sleep 300'; true"
+        for attempt in range(5):
+            worker = self.spawn(f"worker{attempt}", [*self.command, "queue", "take", "q", "--", "sh", "-c", script])
+            wait_for((self.work / f"worker{attempt}.log").read_text)
+            worker.terminate()
+            self.assertNotEqual(worker.wait(120), 0)
+
     def test_an_observer_sees_the_next_leader(self):
         first = self.spawn("first", [*self.command, "elect", "e", "alpha"])
         self.spawn("observer", [*self.command, "elect", "e", "--observe"])

@@ -63,16 +63,6 @@ class Pauses(ThreeNodes):
         self.signal(signal.SIGCONT, self.second)
         self.assertRaises(grpc.RpcError, next, waiter)
 
-    def test_a_lock_call_waits_for_a_leader(self):
-        wire = self.wires[self.second]
-        wire.call("Lease/LeaseGrant", ID=1, TTL=600)
-        self.signal(signal.SIGSTOP, self.first, self.third)
-        self.await_body(self.second, "/readyz", "no_quorum")
-        lock = wire.start("Lock/Lock", name=b"l", lease=1)
-        time.sleep(8)  # Longer than the deadlines of the node's own requests.
-        self.signal(signal.SIGCONT, self.first, self.third)
-        self.assertEqual(next(lock).key, b"l/1")
-
     def test_open_streams_get_a_grace_period(self):
         waiter, watch = self.hold_and_wait(), self.wires[self.second].watch(HAS_LEADER, key=b"k")
         began = time.monotonic()
@@ -82,6 +72,20 @@ class Pauses(ThreeNodes):
         self.assertEqual(watch.responses.details(), "etcdserver: no leader")
         # The key stays in the queue, so the error must not say that nothing was done.
         self.assertIn("previous leader failure", waiter.details())
+
+
+class LongPauses(ThreeNodes):
+    def test_a_lock_call_waits_for_a_leader(self):
+        self.start_cluster()
+        self.connect()
+        wire = self.wires[self.second]
+        wire.call("Lease/LeaseGrant", ID=1, TTL=600)
+        self.signal(signal.SIGSTOP, self.first, self.third)
+        self.await_body(self.second, "/readyz", "no_quorum")
+        lock = wire.start("Lock/Lock", name=b"l", lease=1)
+        time.sleep(8)  # Longer than the deadlines of the node's own requests.
+        self.signal(signal.SIGCONT, self.first, self.third)
+        self.assertEqual(next(lock).key, b"l/1")
 
 
 class HeldLinks(ThreeNodes):
