@@ -170,6 +170,8 @@ void CalmFaults::SpoilState() {
   CHECK(await_(are_alike, Seconds(30))) << "rule 10: a state that was put right still counts as wrong";
   node->Do([](paxos::Node& process) { process.ClearAlarms(); });
   CHECK(await_([&] { return do_all_know(0); }, Seconds(10))) << "rule 10: an alarm does not end";
+  // If all nodes crashed before the sync, the alarm would return.
+  CHECK(await_([&] { return node->IsUp() && node->node().IsAtRest(); }, Seconds(30)));
 }
 
 }  // namespace decree::sim

@@ -70,6 +70,7 @@ void LagFaults::SpoilStateWhileOthersLag() {
     await_([&] { return std::ranges::none_of(Living(), HasAlarm); }, Seconds(3));
   }
   CHECK(std::ranges::none_of(Living(), HasAlarm)) << "rule 10: an alarm does not end";
+  CHECK(await_([&] { return spoilt->IsUp() && spoilt->node().IsAtRest(); }, Seconds(30)));
 }
 
 void LagFaults::RotSegments() {

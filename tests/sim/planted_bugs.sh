@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # planted_bugs.sh [PATH-TO-DECREE-SIM]: breaks one rule after another on purpose and demands that the
 # simulator finds each. Without a path it builds the simulator with -DDECREE_PLANTED_BUGS=ON, in build-planted.
+# BUGS names some of them, instead of all.
 set -euo pipefail
 
 case ${1:-} in -h | --help) sed -n '1d; /^#/!q; s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; exit ;; esac
@@ -15,7 +16,7 @@ seeds_max=${SEEDS_MAX:-3000}
 seconds_max=${SECONDS_MAX:-600}
 missed=0
 
-bugs=$("$sim" --plant list)
+bugs=${BUGS:-$("$sim" --plant list)}
 [ -n "$bugs" ] || { echo "planted_bugs.sh: $sim lists no bugs; is it decree-sim?" >&2; exit 1; }
 for bug in $bugs; do
   found=
