@@ -112,6 +112,9 @@ find_library(CRYPT_LIBRARY crypt REQUIRED)
 find_path(CSV_INCLUDE_DIR csv.h REQUIRED)
 find_library(CSV_LIBRARY csv REQUIRED)
 find_package(ZLIB REQUIRED)
+if(PROJECT_IS_TOP_LEVEL)
+  include(deploy/cmake/static_libraries.cmake)
+endif()
 
 # What programs under load allocate with.
 add_library(decree_allocator INTERFACE)

@@ -7,6 +7,7 @@ find_program(DECREE_CCACHE ccache)
 if(DECREE_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
       CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime  # needed with precompiled headers
+      CCACHE_DEPEND=1  # Otherwise each miss runs the preprocessor, which cannot use the precompiled header.
       ${DECREE_CCACHE})
 endif()
 
