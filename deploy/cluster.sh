@@ -54,7 +54,7 @@ while [ $# -gt 0 ]; do
     --tls) tls=1; shift ;;
     --accept-risk) accept_risk=(--accept-risk); shift ;;
     -h|--help) usage 0 ;;
-    -*) fail "$1 is no option; see cluster.sh --help" ;;
+    -*) fail "$1 is not an option; see cluster.sh --help" ;;
     *) words+=("$1"); shift ;;
   esac
 done
@@ -164,7 +164,7 @@ need_node() {
   [[ " ${ids[*]} " == *" ${words[1]} "* ]] || fail "there is no node ${words[1]}; the cluster has nodes ${ids[*]}"
 }
 # A node that has ended since it was started says why in its log.
-need_alive() { pid_of "$1" >/dev/null || { tail -n 3 "$data/n$1.log" >&2; fail "node $1 has ended"; }; }
+need_alive() { pid_of "$1" >/dev/null || { tail -n 3 "$data/n$1.log" >&2; fail "node $1 has exited"; }; }
 need_pid() { pid_of "$1" || fail "node $1 is not running"; }
 
 # All nodes are formatted before the first one starts.
@@ -241,7 +241,7 @@ await_end() {
     pid_of "$1" >/dev/null || return 0
     sleep 0.05
   done
-  fail "node $1 (pid $(pid_of "$1")) does not end"
+  fail "node $1 (pid $(pid_of "$1")) did not exit"
 }
 
 # Waits until every node serves and none has a problem. One that stays is shown, and does not matter here.
@@ -283,7 +283,7 @@ leader() {
     # By its role, not its id: one that has joined by hand in the place of another has a new one.
     ! status_of "$n" | grep -q '"role":"leader"' || { echo "$n"; return; }
   done
-  fail "no node leads; see: cluster.sh status"
+  fail "there is no leader; see: cluster.sh status"
 }
 # Everybody is there, and the node has applied what was chosen when it was asked first.
 wait_until_caught_up() {  # NODE SLOT
@@ -331,7 +331,7 @@ tell_clients() {
 # A node joins, and is waited for until it has its vote: one more, or that of the node REPLACED.
 join_node() {  # [REPLACED]
   local new tries
-  new=$(decree member add | grep -o 'will be n[0-9]*' | tr -dc 0-9)
+  new=$(decree member add --json | grep -o '"node":[0-9]*' | tr -dc 0-9)
   "$bin/decreed" join --data "$data/n$new" --endpoints "$(endpoints)" --peer-address "$(peer_address "$new")" \
     --client-address "$(client_address "$new")" ${1:+--replace "$1"} >/dev/null
   ids+=("$new")
@@ -345,7 +345,7 @@ join_node() {  # [REPLACED]
     need_alive "$new"
     sleep 0.1
   done
-  fail "node $new has no vote after a minute; see: cluster.sh status"
+  fail "node $new is not a voting member after a minute; see: cluster.sh status"
 }
 
 # The directory may be a link to another, and stays, empty, where a disk is mounted on it.
@@ -370,7 +370,7 @@ forget_node() {
 [ -x "$bin/decreed" ] && [ -x "$bin/decree" ] || fail "decreed and decree are not in $bin; build first: $top/deploy/build.sh decreed decree"
 [ ${#words[@]} -ge 1 ] || usage 1
 [[ -z $base_port || $base_port =~ ^[1-9][0-9]*$ ]] && [ "${base_port:-7001}" -ge 1 ] && [ "${base_port:-7001}" -le 65400 ] ||
-  fail "--base-port is $base_port; allowed is 1 to 65400"
+  fail "--base-port is $base_port; it must be from 1 to 65400"
 [ -z "$tls" ] || [ "${words[0]}" = up ] || fail "--tls is an option of \`up\` only"
 [ "${words[0]}" != up ] || mkdir -p "$data"
 case ${words[0]} in status | logs | pid) ;; *) lock ;; esac
@@ -380,7 +380,7 @@ case ${words[0]} in
   up)
     read_config
     recall || { nodes=${nodes:-3}; base_port=${base_port:-7001}; ids=($(seq "$nodes")); }
-    [ "$nodes" = 3 ] || [ "$nodes" = 5 ] || fail "a cluster has 3 or 5 nodes, not $nodes"
+    [ "$nodes" = 3 ] || [ "$nodes" = 5 ] || fail "a cluster must have 3 or 5 nodes, not $nodes"
     [ -z "$backup" ] || ! has_run ||
       fail "$data holds a cluster already, and a backup becomes a new one; give that another --data and --base-port"
     remember
@@ -421,5 +421,5 @@ case ${words[0]} in
     rm -f "$remembered" "$options" "$data/lock"
     rmdir "$data" 2>/dev/null || true
     ;;
-  *) fail "${words[0]} is no command; see cluster.sh --help" ;;
+  *) fail "${words[0]} is not a command; see cluster.sh --help" ;;
 esac

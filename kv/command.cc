@@ -47,7 +47,7 @@ Status CheckOperation(const v1::CompareAndSwapOperation& swap) {
   }
   if (swap.expected_case() == v1::CompareAndSwapOperation::EXPECTED_NOT_SET) {
     return absl::InvalidArgumentError(
-        "a compare-and-swap names what it expects: a value, a version, a revision, or absence");
+        "a compare-and-swap must name what it expects: a value, a version, a revision, or absence");
   }
   return CheckValue(swap.expected_value());
 }
@@ -55,7 +55,8 @@ Status CheckOperation(const v1::CompareAndSwapOperation& swap) {
 Status CheckOperation(const v1::CompareAndDeleteOperation& del) {
   RETURN_IF_ERROR(CheckKey(del.key()));
   if (del.expected_case() == v1::CompareAndDeleteOperation::EXPECTED_NOT_SET) {
-    return absl::InvalidArgumentError("a compare-and-delete names what it expects: a value, a version or a revision");
+    return absl::InvalidArgumentError(
+        "a compare-and-delete must name what it expects: a value, a version or a revision");
   }
   return CheckValue(del.expected_value());
 }
@@ -64,7 +65,7 @@ Status CheckOperation(const v1::DeleteRangeOperation& del) {
   RETURN_IF_ERROR(CheckRangeOf(del));
   // A request that somebody forgot to fill in must not delete everything.
   if (RangeOf(del) == KeyRange()) {
-    return absl::InvalidArgumentError("the range has no first, end or prefix; for all keys, let first be a zero byte");
+    return absl::InvalidArgumentError("the range has no first, end or prefix; for all keys, set first to a zero byte");
   }
   RETURN_IF_ERROR(CheckAtMost("keys_max", del.keys_max(), kBudgetKeys));
   return CheckAtMost("bytes_max", del.bytes_max(), kBudgetBytes);
@@ -85,7 +86,7 @@ Status CheckOperation(const v1::AppendOperation& append) {
 
 Status CheckOperation(const v1::RangeOperation& range) {
   if (v1::RangeOperation::Sort_IsValid(range.sort())) return CheckRangeOf(range);
-  return absl::InvalidArgumentError("a range in a transaction is sorted by key, version or a revision");
+  return absl::InvalidArgumentError("a range in a transaction must be sorted by key, version or a revision");
 }
 
 Status CheckInTransaction(const v1::Command& operation) {
@@ -94,7 +95,7 @@ Status CheckInTransaction(const v1::Command& operation) {
   if (operation.delete_range().partial())
     return absl::InvalidArgumentError("a delete in a transaction cannot be partial");
   if (DoesSomethingToKeys(operation) && !IsLeaseCommand(operation)) return CheckCommand(operation);
-  return absl::InvalidArgumentError("the operation is of no kind that is known here");
+  return absl::InvalidArgumentError("the operation is of a kind that this version does not know");
 }
 
 Status CheckOperation(const v1::TransactionOperation& txn) {
@@ -156,7 +157,7 @@ Status CheckCommand(const v1::Command& command) {
     case v1::Command::OPERATION_NOT_SET:
       break;
   }
-  return absl::InvalidArgumentError("the command has no operation that is known here");
+  return absl::InvalidArgumentError("the command has no operation that this version knows");
 }
 
 bool IsWellFormed(const v1::Command& command) {

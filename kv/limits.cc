@@ -5,7 +5,7 @@
 namespace decree::kv {
 
 Status CheckKey(std::string_view key) {
-  if (key.empty()) return absl::InvalidArgumentError("the key is empty; it has 1 to 4096 bytes");
+  if (key.empty()) return absl::InvalidArgumentError("the key is empty; a key must have 1 to 4096 bytes");
   if (key.size() <= kKeyBytesMax) return OkStatus();
   return TooLargeError(StrCat("the key has ", key.size(), " bytes; the limit is ", kKeyBytesMax));
 }

@@ -190,8 +190,8 @@ StatusOr<std::unique_ptr<StateMachine>> StateMachine::Open(StoreHome& home, std:
     store.Write(batch);
   } else if (*found != owner) {
     return absl::FailedPreconditionError(
-        "the store belongs to another node, or to this one before it was formatted anew; put every "
-        "directory back where it came from, or run `decreed rebuild` on the data directory");
+        "the store belongs to another node, or to this one before it was reformatted; put every directory back where "
+        "it came from, or run `decreed rebuild` on the data directory");
   }
   const std::optional<std::string> bytes = store.Get(MetaKey(Meta::kState));
   if (!bytes.has_value()) return absl::DataLossError("the store has no state record");

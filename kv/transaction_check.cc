@@ -42,9 +42,10 @@ Status CheckComparison(const v1::Comparison& comparison) {
   }
   if (comparison.operand_case() == v1::Comparison::OPERAND_NOT_SET) {
     return InvalidArgumentError(
-        "give what is compared: a value, a number, a version, a revision, a lease, or existence");
+        "a compare needs an operand: a value, a number, a version, a revision, a lease, or existence");
   }
-  if (comparison.has_exists() && IsByOrder(comparison)) return InvalidArgumentError("existence has no order");
+  if (comparison.has_exists() && IsByOrder(comparison))
+    return InvalidArgumentError("existence can only be compared for equality");
   return CheckValue(comparison.value());
 }
 
@@ -79,10 +80,10 @@ class TransactionCheck {
   }
 
   Status CheckOperation(const v1::Command& operation, Writes& writes) const {
-    if (operation.has_guard()) return InvalidArgumentError("only the whole transaction has a guard");
+    if (operation.has_guard()) return InvalidArgumentError("only the outermost transaction may have a guard");
     if (operation.has_txn()) {
       if (operation.txn().keys_max() == 0 && operation.txn().bytes_max() == 0) return Check(operation.txn(), writes);
-      return InvalidArgumentError("only the whole transaction has a budget");
+      return InvalidArgumentError("only the outermost transaction may have a budget");
     }
     if (const std::string* const key = KeyWrittenBy(operation)) {
       writes.push_back({.key = key, .deletes = operation.has_delete_()});

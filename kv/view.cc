@@ -39,7 +39,7 @@ std::optional<KeyRecord> View::Get(std::string_view key) const {
 Status View::CheckReadable(uint64_t revision) const {
   if (revision > state_.revision) {
     return WithReason(
-        absl::OutOfRangeError(StrCat("revision ", revision, " is not made yet; the newest is ", state_.revision)),
+        absl::OutOfRangeError(StrCat("revision ", revision, " does not exist yet; the newest is ", state_.revision)),
         ErrorReason::kFutureRevision);
   }
   if (revision < state_.oldest) {

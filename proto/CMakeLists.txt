@@ -28,6 +28,7 @@ set_source_files_properties(
   ${proto_out}/decree/v1/admin.pb.cc ${proto_out}/decree/v1/backup.pb.cc ${proto_out}/grpc/health/v1/health.pb.cc
   ${proto_out}/grpc/reflection/v1alpha/reflection.pb.cc ${proto_out}/etcd/admin.pb.cc ${proto_out}/etcd/election.pb.cc
   ${proto_out}/etcd/lock.pb.cc ${proto_out}/etcd/auth.pb.cc ${proto_out}/decree/v1/auth.pb.cc
+  ${proto_out}/google/rpc/error_details.pb.cc ${proto_out}/google/rpc/status.pb.cc
   PROPERTIES COMPILE_OPTIONS "${decree_cold_code}")
 
 # ---- What clients need: objects, which go into the client library as well as into the two libraries below ----
@@ -57,7 +58,8 @@ endif()
 
 # ---- All of it ----
 
-generate(decree/v1/backup decree/v1/log decree/v1/peer grpc/health/v1/health grpc/reflection/v1alpha/reflection)
+generate(decree/v1/backup decree/v1/log decree/v1/peer google/rpc/error_details google/rpc/status
+         grpc/health/v1/health grpc/reflection/v1alpha/reflection)
 add_library(decree_proto STATIC ${messages})
 add_library(decree::proto ALIAS decree_proto)
 set_target_properties(decree_proto PROPERTIES UNITY_BUILD OFF)

@@ -9,7 +9,7 @@ build=${BUILD_DIR:-$top/build}-fuzz
 build_only=false
 if [ "${1:-}" = --build-only ]; then build_only=true; shift; fi
 seconds=${1:-60}
-[[ $seconds =~ ^[1-9][0-9]{0,5}$ ]] || { echo "fuzz.sh: $seconds is no number of seconds" >&2; exit 2; }
+[[ $seconds =~ ^[1-9][0-9]{0,5}$ ]] || { echo "fuzz.sh: $seconds is not a number of seconds" >&2; exit 2; }
 targets=("${@:2}")
 [ ${#targets[@]} -gt 0 ] || mapfile -t targets < <(basename -s _fuzz.cc "$top"/tests/fuzz/*_fuzz.cc)
 

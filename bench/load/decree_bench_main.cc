@@ -29,6 +29,7 @@
 #include "decree/client.h"
 #include "kv/limits.h"
 #include "rpc/common/grpc_process.h"
+#include "rpc/common/host_port.h"
 #include "rpc/common/options/arguments.h"
 #include "rpc/common/options/checks.h"
 #include "rpc/common/options/layered_options.h"
@@ -92,7 +93,7 @@ void AddOptions(CLI::App& app, rpc::LayeredOptions& shared, Arguments& arguments
       ->capture_default_str();
   shared.Add("endpoints", arguments.target_options.endpoints, "Client addresses of the nodes, separated by commas")
       ->delimiter(',')
-      ->check(rpc::Address());
+      ->check(rpc::Endpoint());
   rpc::AddClientTlsFlags(shared, arguments.target_options.tls);
   CLI::Option* const load =
       app.add_option("--load", arguments.load,
@@ -165,6 +166,11 @@ Status CompleteReads(Arguments& arguments) {
 }
 
 Status Complete(Arguments& arguments) {
+  TargetOptions& target = arguments.target_options;
+  const ClientOptions client{.endpoints = target.endpoints, .tls = target.tls};
+  RETURN_IF_ERROR(client.Validate());
+  for (std::string& endpoint : target.endpoints) endpoint = rpc::EndpointAddress(endpoint);
+  target.read_at = rpc::EndpointAddress(target.read_at);
   WorkloadOptions& workload = arguments.workload;
   RETURN_IF_ERROR(arguments.mix.empty() ? workload.SetLoad(arguments.load) : workload.SetMix(arguments.mix));
   if (!arguments.mix.empty()) arguments.load = arguments.mix;
@@ -178,13 +184,10 @@ Status Complete(Arguments& arguments) {
   if (arguments.target == "etcd" && workload.Has(Kind::kAdd)) {
     return absl::InvalidArgumentError("etcd has no counters; the nearest load is modify");
   }
-  TargetOptions& target = arguments.target_options;
   target.needs_leader = arguments.preload || arguments.preload_only;
   for (size_t kind = 0; kind < kKinds; ++kind) {
     target.needs_leader |= workload.shares[kind] > 0 && IsLed(target, static_cast<Kind>(kind));
   }
-  const ClientOptions client{.endpoints = target.endpoints, .tls = target.tls};
-  RETURN_IF_ERROR(client.Validate());
   RETURN_IF_ERROR(arguments.options.Validate());
   if (arguments.threads > arguments.options.in_flight) {
     return absl::InvalidArgumentError(StrCat("--threads: ", arguments.threads, " is more than --in-flight ",

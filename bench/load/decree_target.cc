@@ -31,8 +31,7 @@ void FillReply(const v1::GetResponse& response, Reply& reply) {
   reply.revision = response.kv().mod_revision();
 }
 void FillReply(const v1::CompareAndSwapResponse& response, Reply& reply) {
-  if (response.current_omitted())
-    reply.status = absl::ResourceExhaustedError("the answer does not tell the key's value");
+  if (response.current_omitted()) reply.status = absl::ResourceExhaustedError("the response omits the key's value");
   reply.swapped = response.swapped();
   reply.revision = reply.swapped ? response.header().revision() : response.current().mod_revision();
 }
@@ -173,7 +172,7 @@ class DecreeTarget final : public StoreTarget {
       case v1::PipelinedResponse::kTxn:
         return Take(response.txn(), reply);
       default:
-        reply.status = absl::InternalError("the answer to a request of another kind");
+        reply.status = absl::InternalError("the response is for another kind of request");
     }
   }
 

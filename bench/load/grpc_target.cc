@@ -39,9 +39,9 @@ Status GrpcTarget::Connect(Duration timeout) {
   for (const auto& channel : channels_) channel->GetState(/*try_to_connect=*/true);
   for (size_t i = 0; i < channels_.size(); ++i) {
     if (channels_[i]->WaitForConnected(After(deadline - clock_.Now()))) continue;
-    return absl::UnavailableError(StrCat("no connection to ", options_.endpoints[i / options_.channels], " within ",
-                                         ToMilliseconds(timeout),
-                                         " ms; `decree health` with the same options gives the cause"));
+    return absl::UnavailableError(
+        StrCat("no connection to ", options_.endpoints[i / options_.channels], " within ", ToMilliseconds(timeout),
+               " ms; all of --endpoints must be running. `decree health` with the same options gives the cause"));
   }
   return OkStatus();
 }

@@ -25,7 +25,8 @@ Status LoadOptions::Validate() const {
   if (!(surge.rate >= 0 && surge.rate <= kRateMax)) {
     return absl::InvalidArgumentError(StrCat("surge is ", surge.rate, "; it must be from 0 to ", kRateMax));
   }
-  if (surge.rate > 0 && rate == 0) return absl::InvalidArgumentError("a surge needs a rate before and after it");
+  if (surge.rate > 0 && rate == 0)
+    return absl::InvalidArgumentError("--surge needs --rate, which applies before and after the surge");
   if (drops_excess && rate == 0) return absl::InvalidArgumentError("--drop-excess needs --rate");
   if (duration <= Duration::zero()) return absl::InvalidArgumentError("duration must be above 0");
   return OkStatus();
@@ -156,8 +157,9 @@ Status Load::Preload() {
     const Time now = target_.Now();
     if (now - last_success_ > kPreloadPatience) {
       AwaitIdle();
-      return absl::UnavailableError(StrCat("preload: ", written_, " of ", keys, " keys are written, and none more for ",
-                                           ToMilliseconds(kPreloadPatience), " ms: ", result_.first_error));
+      return absl::UnavailableError(StrCat("preload: ", written_, " of ", keys,
+                                           " keys are written, with no progress for ", ToMilliseconds(kPreloadPatience),
+                                           " ms: ", result_.first_error));
     }
     StartWhatIsDue(now);
     target_.Poll(NextEvent());

@@ -123,7 +123,7 @@ ProcessUsage ProcessUsage::Since(const ProcessUsage& before) const {
 
 StatusOr<ProcessUsage> UsageOf(pid_t pid) {
   const std::optional<Duration> cpu = CpuIn(ProcOf(pid));
-  if (!cpu.has_value()) return absl::NotFoundError(StrCat("process ", pid, " has ended"));
+  if (!cpu.has_value()) return absl::NotFoundError(StrCat("process ", pid, " has exited"));
   ProcessUsage usage;
   usage.cpu = *cpu;
   usage.resident_bytes = NumberAfter(ReadFile(ProcOf(pid) / "status"), "VmRSS:") * 1024;

@@ -28,7 +28,7 @@ Status StoreTarget::Connect(Duration timeout) {
   RETURN_IF_ERROR(GrpcTarget::Connect(timeout));
   if (!options().needs_leader) return OkStatus();
   while (true) {
-    Status why = absl::UnavailableError("none of the endpoints leads");
+    Status why = absl::UnavailableError("the leader is not in --endpoints; add its address");
     for (size_t i = 0; i < endpoints(); ++i) {
       const StatusOr<bool> leads = Leads(i, kAskTimeout);
       if (!leads.ok()) {

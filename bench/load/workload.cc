@@ -70,7 +70,7 @@ Status WorkloadOptions::SetLoad(std::string_view name) {
     known += ", ";
     known += load.name;
   }
-  return absl::InvalidArgumentError(StrCat("there is no load \"", std::string(name), "\"; known are ", known));
+  return absl::InvalidArgumentError(StrCat("there is no load \"", std::string(name), "\"; the loads are ", known));
 }
 
 Status WorkloadOptions::SetMix(std::string_view mix) {

@@ -116,5 +116,5 @@ case $command in
       rm -rf "$data/e$n" "$data/e$n.log" "$data/e$n.pid"
     done
     ;;
-  *) fail "$command is no command" ;;
+  *) fail "$command is not a command" ;;
 esac

@@ -11,7 +11,7 @@ bin=${DECREE_BIN:-$top/build/bin}
 source "$top/bench/scripts/options.sh"
 [[ ${1:-} != -* ]] || read_options "" "$@"
 rounds=${1:-20}
-[[ $rounds =~ ^[1-9][0-9]{0,3}$ ]] || { echo "hand_over.sh: $rounds is no number of rounds" >&2; exit 2; }
+[[ $rounds =~ ^[1-9][0-9]{0,3}$ ]] || { echo "hand_over.sh: $rounds is not a number of rounds" >&2; exit 2; }
 need_built decree-bench
 data=$(mktemp -d)
 bench=

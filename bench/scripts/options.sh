@@ -12,7 +12,7 @@ read_options() {
   shift
   while [ $# -gt 0 ]; do
     case $1 in -h | --help) sed -n '1d; /^#/!q; s/^# \{0,1\}//p' "$0"; exit ;; esac
-    [[ $1 == --* && $known =~ " ${1#--}="([a-z]+) ]] || wrong_usage "$1 is no option"
+    [[ $1 == --* && $known =~ " ${1#--}="([a-z]+) ]] || wrong_usage "$1 is not an option"
     case ${BASH_REMATCH[1]} in
       number) pattern=$number wanted="a whole number without a unit" ;;
       numbers) pattern="$number( $number)*" wanted='whole numbers, such as "1 64"' ;;

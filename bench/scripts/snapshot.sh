@@ -73,10 +73,10 @@ while true; do
   meanwhile+=("$p99")
   progress=$(field "$away" '"{received_bytes} of {total_bytes} bytes".format(**s["snapshot"]) if s["snapshot"] else ""')
   echo "$rate a second, $((SECONDS - began)) s after its start: 99 % within $p99 ms; ${progress:-no snapshot under way}"
-  grep -q 'has the state of another node' "$data/cluster/n$away.log" && [ "$(field "$away" 's["lag"]')" -lt 100 ] && break
+  grep -q 'installed a snapshot' "$data/cluster/n$away.log" && [ "$(field "$away" 's["lag"]')" -lt 100 ] && break
 done
 python3 -c 'import statistics, sys
 before, meanwhile = (statistics.mean(map(float, part.split())) for part in sys.argv[1:])
 print(f"99 % within {before:.1f} ms before and {meanwhile:.1f} ms meanwhile, on average: {meanwhile / before:.2f} times")
 ' "${before[*]}" "${meanwhile[*]}"
-grep -h 'snapshot: \|state of another node' "$data"/cluster/n?.log | cut -c1-200
+grep -h 'snapshot: ' "$data"/cluster/n?.log | cut -c1-200

@@ -71,7 +71,7 @@ Status RestoredState::Write(const v1::BackupChanges& changes) {
     RETURN_IF_ERROR(CheckKey(change.key()));
     RETURN_IF_ERROR(CheckValue(change.value()));
     if (revision <= last_ || revision.main > state_.revision || record.previous >= revision) {
-      return absl::DataLossError(StrCat("a change of revision ", revision.main, " is where none can be"));
+      return absl::DataLossError(StrCat("the backup's change of revision ", revision.main, " is out of order"));
     }
     last_ = revision;
     leased_keys_.erase(change.key());

@@ -84,7 +84,7 @@ StatusOr<KeyCounters> DecodeKeyCounters(std::string_view bytes) {
   ByteReader reader(bytes);
   const std::optional<KeyCounters> counters = TakeCounters(reader);
   if (!counters.has_value() || !reader.AtEnd()) {
-    return absl::DataLossError(StrCat("a key's head of ", bytes.size(), " bytes is malformed"));
+    return absl::DataLossError(StrCat("a key's index record of ", bytes.size(), " bytes is malformed"));
   }
   return *counters;
 }

@@ -9,7 +9,7 @@
 namespace decree::kv {
 namespace {
 
-constexpr char kDiffers[] = "what is known of a key in memory differs";
+constexpr char kDiffers[] = "the cached record of a key differs from the store";
 
 }  // namespace
 

@@ -22,7 +22,7 @@ Status VisitAnswers(std::string_view block,
     const uint64_t number = reader.Varint();
     const uint64_t hash = reader.U64();
     const std::string_view result = reader.String();
-    if (!reader.ok()) return absl::DataLossError("a session's answers in the store are malformed");
+    if (!reader.ok()) return absl::DataLossError("a session's stored responses are malformed");
     visit(number, hash, result);
   } while (!reader.AtEnd());
   return OkStatus();

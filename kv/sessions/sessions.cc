@@ -78,7 +78,7 @@ StatusOr<Sessions> Sessions::Load(const Store& store) {
 Status Sessions::LoadBlock(uint64_t id, uint64_t first, std::string_view bytes) {
   const auto found = sessions_.find(id);
   if (found == sessions_.end()) {
-    return absl::DataLossError("the store holds answers of a session that it does not know");
+    return absl::DataLossError("the store holds responses of an unknown session");
   }
   Session& session = found->second;
   bool is_new = true;
@@ -86,13 +86,13 @@ Status Sessions::LoadBlock(uint64_t id, uint64_t first, std::string_view bytes) 
     const size_t result_bytes = session.is_legacy() ? legacy::BytesOf(result) : result.size();
     is_new = NoteAnswer(session, number, {.block = first, .hash = hash}, result_bytes) && is_new;
   }));
-  if (!is_new) return absl::DataLossError("the store holds two answers to one request");
+  if (!is_new) return absl::DataLossError("the store holds two responses to one request");
   while (!session.kept.empty() && session.kept.begin()->first < session.floor) {
     session.kept.erase(session.kept.begin());
     --session.blocks.at(first).kept;
   }
   if (session.blocks.at(first).kept > 0) return OkStatus();
-  return absl::DataLossError("the store holds answers that their session has dropped");
+  return absl::DataLossError("the store holds responses that their session has already discarded");
 }
 
 bool Sessions::Open(uint64_t session, const v1::OpenSessionOperation& operation, paxos::LogTime now, Overlay& overlay) {

@@ -14,7 +14,7 @@ void EndPiece(std::string& piece, paxos::Slot slot) { PutU64(piece, Checksum(pie
 
 Status VisitPiece(std::string_view piece, paxos::Slot slot,
                   const std::function<Status(std::string_view key, std::string_view value)>& visit) {
-  const auto damaged = [] { return absl::DataLossError("a piece of a snapshot came damaged"); };
+  const auto damaged = [] { return absl::DataLossError("a snapshot chunk arrived damaged"); };
   if (piece.size() < sizeof(uint64_t)) return damaged();
   const std::string_view records = piece.substr(0, piece.size() - sizeof(uint64_t));
   ByteReader checksum(piece.substr(records.size()));

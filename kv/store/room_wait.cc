@@ -18,7 +18,7 @@ Status RoomWait::Try(const std::function<Status()>& write) {
   RARE_CASE("the store waited for room on the disk");
   ++waiting_;
   while (absl::IsResourceExhausted(written) && !has_ended_) {
-    LOG_EVERY_T(ERROR, kTellEverySeconds) << "the store cannot be written before there is room: " << written;
+    LOG_EVERY_T(ERROR, kTellEverySeconds) << "the disk is full; writes to the store wait for free space: " << written;
     host_.SleepForMicroseconds(kTryAgainAfterMicroseconds);
     written = write();
   }

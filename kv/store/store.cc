@@ -50,7 +50,8 @@ bool IsDamage(const leveldb::Status& status) { return status.IsCorruption() || s
 
 std::string DamageText(const std::string& path, const leveldb::Status& status) {
   return StrCat("the store in ", path, " is damaged: ", status.ToString(), ". Run `decreed rebuild --data ",
-                path.substr(0, path.rfind('/')), "`: the node then builds its state anew, or takes in that of another");
+                path.substr(0, path.rfind('/')),
+                "`: the node then rebuilds its store from its log, or from another node's snapshot");
 }
 
 // Ends the process after an error: what cannot be read must not be taken for absent.
@@ -58,7 +59,7 @@ void Require(const leveldb::Status& status, const std::string& path, const char*
   if (status.ok()) return;
   EndProcess(IsDamage(status) ? DamageText(path, status)
                               : StrCat("the store in ", path, " cannot be ", operation, ": ", status.ToString(),
-                                       ". The process ends; start it again when the disk is well"));
+                                       ". The node exits; repair the disk, then restart it"));
 }
 
 leveldb::ReadOptions ReadUncached(const leveldb::Snapshot* snapshot) {
@@ -142,7 +143,7 @@ Store::~Store() {
   database_.db.reset();
   if (!is_discarded_) return;
   const Status removed = RemoveStoreFiles(env_.files(), database_.path);
-  LOG_IF(WARNING, !removed.ok()) << "what is left of an old store goes at the next start: " << removed;
+  LOG_IF(WARNING, !removed.ok()) << "cannot delete an obsolete store; the next start will try again: " << removed;
 }
 
 StatusOr<std::shared_ptr<Store>> Store::Open(const std::string& path, paxos::FileSystem& files,
@@ -176,9 +177,8 @@ StatusOr<std::shared_ptr<Store>> Store::Open(const std::string& path, paxos::Fil
   if (!opened.ok() && !is_new && !files.Exists(StrCat(path, "/CURRENT"))) {
     return absl::DataLossError(
         StrCat(path,
-               ": the file CURRENT of the store is missing, and nothing was changed. It names "
-               "the newest of the files MANIFEST-*, and ends with a line feed. Write it again, or "
-               "give the state up (`decreed rebuild`)"));
+               ": the store's file CURRENT is missing, and nothing was changed. Recreate it with the name of the "
+               "newest MANIFEST-* file and a line feed, or discard the store with `decreed rebuild`"));
   }
   if (!opened.ok()) {
     return absl::FailedPreconditionError(StrCat("the store in ", path, " cannot be opened: ", opened.ToString()));

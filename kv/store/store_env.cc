@@ -41,7 +41,7 @@ std::string DirectoryOf(const std::string& path) {
 void Require(const Status& status, const std::string& path, const char* operation) {
   if (status.ok()) return;
   EndProcess(StrCat(path, ": ", operation, ": ", std::string(status.message()),
-                    ". The process ends; start it again when the disk is well"));
+                    ". The node exits; repair the disk, then restart it"));
 }
 
 class SequentialFile final : public leveldb::SequentialFile {
@@ -253,7 +253,7 @@ leveldb::Status StoreEnv::UnlockFile(leveldb::FileLock* lock) {
 
 leveldb::Status StoreEnv::NewLogger(const std::string& path, leveldb::Logger** logger) {
   *logger = nullptr;
-  return leveldb::Status::NotSupported(path, "remarks go to the node's log");
+  return leveldb::Status::NotSupported(path, "LevelDB's messages go to the node's log");
 }
 
 Status FlushStoreFiles(paxos::FileSystem& files, const std::string& directory) {

@@ -31,7 +31,7 @@ StatusOr<std::unique_ptr<StoreHome>> StoreHome::Open(paxos::FileSystem& files, c
   if (home->current_.slot != paxos::kNoSlot && !files.Exists(home->PathOf(home->current_.number))) {
     return absl::DataLossError(StrCat(home->PathOf(home->current_.number),
                                       ": the store is missing. Nothing was changed. ",
-                                      "Put it back, or give the state up (`decreed rebuild`)"));
+                                      "Put it back, or run `decreed rebuild`"));
   }
   RETURN_IF_ERROR(home->RemoveOthers());
   ASSIGN_OR_RETURN(home->store_, home->Reopen(home->current_.number));
@@ -45,9 +45,10 @@ StatusOr<StoreHome::Note> StoreHome::ReadNote() const {
   if (!files_.Exists(path)) {
     ASSIGN_OR_RETURN(const std::vector<std::string> stores, FindStores());
     if (stores.empty() || files_.Exists(path_)) return Note();
-    return absl::DataLossError(StrCat(path, ": the file is missing, which tells whether ", stores.front(),
-                                      " is the store that counts. Nothing was changed. Put the file back, or give the ",
-                                      "state up (`decreed rebuild`)"));
+    return absl::DataLossError(StrCat(path, ": the file is missing, so the node cannot determine whether ",
+                                      stores.front(),
+                                      " is the current store. Nothing was changed. Put the file back, or discard the ",
+                                      "store with `decreed rebuild`"));
   }
   ASSIGN_OR_RETURN(const std::unique_ptr<paxos::File> file, files_.Open(path));
   ASSIGN_OR_RETURN(const std::string bytes, file->Read(0, kNoteBytes));
@@ -58,9 +59,9 @@ StatusOr<StoreHome::Note> StoreHome::ReadNote() const {
       checksum == Checksum(std::string_view(bytes).substr(0, kNoteBytes - sizeof(checksum)), kNoteSeed)) {
     return note;
   }
-  return absl::DataLossError(StrCat(path,
-                                    ": the file is damaged, which tells which store counts. Nothing was changed. ",
-                                    "Put the right file back, or give the state up (`decreed rebuild`)"));
+  return absl::DataLossError(
+      StrCat(path, ": the file is damaged, so the node cannot determine the current store. Nothing was changed. ",
+             "Put the right file back, or discard the store with `decreed rebuild`"));
 }
 
 Status StoreHome::WriteNote(const Note& note) const {
@@ -70,8 +71,8 @@ Status StoreHome::WriteNote(const Note& note) const {
   PutU64(bytes, Checksum(bytes, kNoteSeed));
   RETURN_IF_ERROR(paxos::WriteSuccessor(files_, NotePath(), bytes));
   if (const Status replaced = paxos::PutSuccessorInPlace(files_, NotePath()); !replaced.ok()) {
-    EndProcess(StrCat("nobody knows which store counts: ", std::string(replaced.message()),
-                      ". The process ends; the next start finds out"));
+    EndProcess(StrCat("cannot record which store directory is current: ", std::string(replaced.message()),
+                      ". The node exits; check the disk, then restart it"));
   }
   return OkStatus();
 }
@@ -82,7 +83,7 @@ Status StoreHome::RemoveOthers() const {
   ASSIGN_OR_RETURN(const std::vector<std::string> stores, FindStores());
   for (const std::string& path : stores) {
     if (path == PathOf(current_.number)) continue;
-    LOG(INFO) << "removes what is left of a store: " << path;
+    LOG(INFO) << "deleting an obsolete store: " << path;
     RETURN_IF_ERROR(RemoveStoreFiles(files_, path));
   }
   return OkStatus();
@@ -124,9 +125,9 @@ paxos::Slot StoreHome::FindInstalled(paxos::FileSystem& files, const std::string
 Status StoreHome::CheckRoom(uint64_t bytes) const {
   ASSIGN_OR_RETURN(const uint64_t free, files_.FreeBytes(ParentOf(path_)));
   if (free >= bytes + options_.disk_reserve_bytes) return OkStatus();
-  return absl::ResourceExhaustedError(
-      StrCat(ParentOf(path_), ": a state of ", bytes >> 20, " MiB has no room on disk; ",
-             ((bytes + options_.disk_reserve_bytes - free) >> 20) + 1, " MiB are missing"));
+  return absl::ResourceExhaustedError(StrCat(ParentOf(path_), ": a snapshot of ", bytes >> 20,
+                                             " MiB does not fit on the disk; free another ",
+                                             ((bytes + options_.disk_reserve_bytes - free) >> 20) + 1, " MiB"));
 }
 
 StatusOr<std::shared_ptr<Store>> StoreHome::Make(uint64_t number) const {
@@ -137,7 +138,7 @@ StatusOr<std::shared_ptr<Store>> StoreHome::Make(uint64_t number) const {
 
 void StoreHome::Remove(uint64_t number) const {
   const Status removed = RemoveStoreFiles(files_, PathOf(number));
-  LOG_IF(WARNING, !removed.ok()) << "what is left of a store goes at the next start: " << removed;
+  LOG_IF(WARNING, !removed.ok()) << "cannot delete an obsolete store; the next start will try again: " << removed;
 }
 
 StatusOr<std::shared_ptr<Store>> StoreHome::Reopen(uint64_t number) const {

@@ -109,7 +109,7 @@ StatusOr<bool> EraseTornManifestRecord(paxos::FileSystem& files, const std::stri
   // The first record was synced before CURRENT named the file.
   if (records_end == 0 || !HasLostSector(bytes, damage) || HasLaterRecord(bytes, damage)) return false;
 
-  LOG(WARNING) << "drops a torn write: file=" << path << " offset=" << records_end;
+  LOG(WARNING) << "discarding a torn write: file=" << path << " offset=" << records_end;
   // LevelDB skips zeros. If the power fails meanwhile, the record is torn as before.
   RETURN_IF_ERROR(file->Write(records_end, std::string(bytes.size() - records_end, '\0')));
   RETURN_IF_ERROR(file->Sync());

@@ -68,21 +68,19 @@ std::string Describe(const AlarmId& id, const Alarm& alarm) {
   const std::string replace = StrCat("replace ", node, " (`decreed join --replace ", node, "`)");
   switch (id.kind) {
     case AlarmKind::kTwoValues:
-      return StrCat(
-          node, " knows another value to be chosen in slot ", alarm.slot.value(),
-          " than others do: an acknowledged write may be lost, and nothing is written any more. Save the data "
-          "directories of all members, find out which of them went back in time, ",
-          replace, " or whoever is wrong, and then clear the alarm (`decree alarm clear`)");
+      return StrCat(node, " and other members disagree on the value chosen in slot ", alarm.slot.value(),
+                    ": an acknowledged write may be lost, and all writes are stopped. Save the data directories of all "
+                    "members, find the one that was rolled back, ",
+                    replace, " or that member, and then run `decree alarm clear`");
     case AlarmKind::kWrongState:
-      return StrCat("the state of ", node, " differs from that of most others at slot ", alarm.slot.value(),
-                    ", though their logs are the same: it serves nothing. Stop it, save its data directory for whoever "
-                    "looks for the cause, run `decreed rebuild` there, start it again, and then clear the alarm "
-                    "(`decree alarm clear`)");
+      return StrCat("the state of ", node, " differs from the majority's at slot ", alarm.slot.value(),
+                    ", although their logs match, so it serves no requests. Stop it, save its data directory for "
+                    "diagnosis, run `decreed rebuild` there, restart it, and then run `decree alarm clear`");
     case AlarmKind::kDisputedState:
-      return StrCat("the state of ", node, " differs from that of others at slot ", alarm.slot.value(),
-                    ", and no majority says whose is right: writes and snapshots are stopped. Start the missing "
-                    "members; only one that catches up from the log can decide. If none does, run `decreed rebuild` on "
-                    "the node whose state is wrong. Then clear the alarm (`decree alarm clear`)");
+      return StrCat("the state of ", node, " differs from other members' at slot ", alarm.slot.value(),
+                    ", and neither state has a majority: writes and snapshots are stopped. Start the missing members; "
+                    "one that catches up from the log breaks the tie. If none does, run `decreed rebuild` on the node "
+                    "whose state is wrong. Then run `decree alarm clear`");
   }
   return "";
 }

@@ -15,7 +15,7 @@ constexpr Duration kAskedFor = Seconds(1);
 
 std::string Remedy(NodeId node) {
   return StrCat(
-      "It has forgotten what it promised and accepted since, and may not go on. Replace it: `decreed join --replace n",
+      "The node has lost its later promises and votes, so it must not rejoin. Replace it: `decreed join --replace n",
       node.value(), "` on an empty directory. Never restore the directory of a single node");
 }
 
@@ -30,7 +30,7 @@ CopyWatch::CopyWatch(const Identity& self, const RecoveredState& recovered)
   if (!recovered.notes.is_old_copy || IsPlanted(PlantedBug::kOldCopyVotes)) return;
   // By now it may have come further than what the others remember.
   RARE_CASE("another process was started on an old copy that had been found out");
-  own_problem_ = StrCat("the data directory of this node was found to be an old copy earlier. ", Remedy(self.node));
+  own_problem_ = StrCat("an earlier run found this node's data directory to be an old copy. ", Remedy(self.node));
 }
 
 std::vector<NodeId> CopyWatch::ToAsk(const Configuration& configuration, Duration interval, Time now) {
@@ -109,14 +109,15 @@ void CopyWatch::CheckOwn(NodeId from, const DirectoryAges& known) {
       remembered.starts > own_.starts || (remembered.starts == own_.starts && remembered.life != own_.life);
   if (!is_further && !is_replaced) return;
   RARE_CASE("a node was told that its directory is an old copy");
-  const std::string memory = remembered.starts == own_.starts && !is_further
-                                 ? StrCat("remembers another process that had come to start ", own_.starts, ". ")
-                                 : StrCat("remembers start ", remembered.starts, ", ballot ", remembered.promised.round,
-                                          " and log group ", remembered.group.value(), ", and here are ", own_.starts,
-                                          ", ", own_.promised.round, " and ", own_.group.value(), ". ");
+  const std::string memory =
+      remembered.starts == own_.starts && !is_further
+          ? StrCat("has seen another process with start count ", own_.starts, ". ")
+          : StrCat("has seen start count ", remembered.starts, ", ballot ", remembered.promised.round,
+                   " and log group ", remembered.group.value(), ", but this directory has ", own_.starts, ", ",
+                   own_.promised.round, " and ", own_.group.value(), ". ");
   own_problem_ = StrCat(
-      "this node runs on an old copy of its data directory, or it was formatted anew, or another process runs on a "
-      "copy of it: n",
+      "this node runs on an old copy of its data directory, or was reformatted, or another process runs on a copy of "
+      "it: n",
       from.value(), " ", memory, Remedy(self_.node));
 }
 
@@ -146,7 +147,10 @@ std::string CopyWatch::CheckOther(NodeId node, Life life, const DirectoryAge& cl
 }
 
 std::string CopyWatch::Refusal(NodeId node) {
-  return StrCat("n", node.value(), " is refused, for it runs on an old copy of its data directory. ", Remedy(node));
+  return StrCat("n", node.value(),
+                " is refused, for it runs on an old copy of its data directory. It has forgotten what it promised and "
+                "accepted since, and may not go on. Replace it: `decreed join --replace n",
+                node.value(), "` on an empty directory. Never restore the directory of a single node");
 }
 
 void CopyWatch::Remember(NodeId node, const DirectoryAge& age) {

@@ -42,6 +42,7 @@ class CopyWatch {
   bool has_asked() const { return has_asked_; }
   // Whom to ask now: those of these members that have not answered. The first call sets the time limit.
   std::vector<NodeId> ToAsk(const Configuration& configuration, Duration interval, Time now);
+  void SkipAsking() { has_asked_ = true; }
   Time NextDeadline() const { return has_asked_ ? kTimeNever : ask_at_; }
   // A node of this cluster has spoken that no configuration here names.
   void OnStranger(NodeId node);

@@ -10,7 +10,7 @@
 namespace decree::paxos {
 namespace {
 
-constexpr char kFormatAll[] = "format all members anew: nothing is lost, for the cluster has not begun";
+constexpr char kFormatAll[] = "reformat all members; nothing is lost, because the cluster has not bootstrapped yet";
 
 bool IsUsed(const RecoveredState& recovered) {
   const bool has_learnt = recovered.chosen_index > recovered.configuration.restored.slot;
@@ -28,26 +28,25 @@ std::string Name(NodeId node) { return StrCat("n", node.value()); }
 Status FirstMeeting::Check(const Identity& self, const RecoveredState& recovered) {
   const Member* const member = recovered.configuration.Find(self.node);
   if (member != nullptr && !member->incarnation.IsZero() && member->incarnation != self.incarnation) {
-    return absl::FailedPreconditionError(StrCat(
-        "the cluster knows node ", self.node.value(), " by another incarnation than this ",
-        "directory's: it was formatted anew, and may not come back under its old id. It joins as a new node, with "
-        "`decreed join --replace n",
-        self.node.value(), "`"));
+    return absl::FailedPreconditionError(StrCat("the cluster knows node ", self.node.value(), " by another data ",
+                                                "directory: this one was reformatted, and must not reuse the id. Join "
+                                                "as a new node, with `decreed join --replace n",
+                                                self.node.value(), "`"));
   }
   if (KnowsAll(recovered.configuration)) return OkStatus();
   if (recovered.roster.empty()) {
     if (!IsUsed(recovered) || IsPlanted(PlantedBug::kWipedNodeLetIn)) return OkStatus();
     return absl::DataLossError(
-        "this node has promised or voted, and the file `roster` of its log, which names the incarnations of the "
-        "members, is missing. Restore that file, or replace the node (`decreed join --replace`)");
+        "this node has already voted, but the file `roster` of its log, which identifies the members' data "
+        "directories, is missing. Restore that file, or replace the node (`decreed join --replace`)");
   }
   const auto own = recovered.roster.find(self.node);
   Configuration filled = recovered.configuration;
   filled.NoteIncarnations(recovered.roster);
   if (own == recovered.roster.end() || own->second != self.incarnation || !KnowsAll(filled)) {
     return absl::DataLossError(
-        "the file `roster` of its log, which names the incarnations of the members, does not fit the configuration: it "
-        "is of another directory. Restore the right one, or replace the node (`decreed join --replace`)");
+        "the file `roster` of this node's log does not match the configuration, and belongs to another data directory. "
+        "Restore the right one, or replace the node (`decreed join --replace`)");
   }
   return OkStatus();
 }
@@ -115,7 +114,7 @@ void FirstMeeting::OnIntroduction(const Envelope& envelope, const Introduction& 
   contradictions_.erase(envelope.from);
   Incarnation& heard = heard_[envelope.from];
   LOG_IF(WARNING, !heard.IsZero() && heard != envelope.from_incarnation)
-      << Name(self_.node) << ": " << Name(envelope.from) << " was formatted anew, or two nodes run under "
+      << Name(self_.node) << ": " << Name(envelope.from) << " was reformatted, or two nodes run under "
       << "this id";
   heard = envelope.from_incarnation;
   KeepOnceWhole(outbox);
@@ -135,25 +134,22 @@ std::string FirstMeeting::Contradiction(const Envelope& envelope, const Introduc
   const NodeId from = envelope.from;
   // Before the set is written, the last one counts: it may have been formatted again.
   if (is_kept_ && heard_.at(from) != envelope.from_incarnation) {
-    return StrCat(Name(from), " is not the ", Name(from),
-                  " that was heard before: two nodes run under "
-                  "one id, or it was formatted anew. Stop the wrong one; if the right one is gone, ",
+    return StrCat(Name(from), " has another data directory than the ", Name(from),
+                  " that connected before: two nodes run under one id, or the node was reformatted. Stop the wrong "
+                  "one; if the right one is lost, ",
                   kFormatAll);
   }
   for (const auto& [node, incarnation] : introduction.known) {
     const auto ours = heard_.find(node);
     if (ours == heard_.end() || ours->second == incarnation || node == from) continue;
     if (node == self_.node) {
-      return StrCat(
-          Name(from), " knows another ", Name(node),
-          " than this one: two nodes run under one "
-          "id, or this one was formatted anew, and may not come back under its old id, but joins as a new one "
-          "(`decreed join --replace`)");
+      return StrCat(Name(from), " knows another ", Name(node),
+                    " than this one: two nodes run under one id, or this one was reformatted. A reformatted node must "
+                    "join under a new id (`decreed join --replace`)");
     }
     return StrCat(Name(from), " knows another ", Name(node), " than ", Name(self_.node),
-                  " does: two "
-                  "nodes run under one id, or it was formatted anew. Stop the wrong one; if this text "
-                  "stays, ",
+                  " does: two nodes run under one id, or that node was reformatted. Stop the wrong one; if the problem "
+                  "persists, ",
                   kFormatAll);
   }
   return {};
@@ -172,15 +168,16 @@ std::vector<std::string> FirstMeeting::Obstacles() const {
   if (has_begun_) return obstacles;
   for (const NodeId member : members_) {
     if (heard_.contains(member)) continue;
-    obstacles.push_back(StrCat("this node has not begun: ", Name(member),
-                               " has not been heard yet, and all first members must meet once. Start it, or check its "
-                               "address"));
+    obstacles.push_back(
+        StrCat("the cluster has not bootstrapped: ", Name(member),
+               " has not connected yet, and all founding members must connect once. Start it, or check its address"));
   }
   for (const auto& [node, text] : contradictions_) obstacles.push_back(text);
   if (obstacles.empty()) {
     for (const NodeId member : members_) {
       if (agreed_.contains(member)) continue;
-      obstacles.push_back(StrCat("this node has not begun: ", Name(member), " has not heard all the others yet"));
+      obstacles.push_back(StrCat("the cluster has not bootstrapped: ", Name(member),
+                                 " has not reached all other founding members yet"));
     }
   }
   return obstacles;

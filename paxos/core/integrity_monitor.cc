@@ -16,8 +16,8 @@ constexpr Duration kDisputedFor = Seconds(5);
 
 std::string HasProof(NodeId self) {
   return StrCat(
-      "this node has proof that a rule of the protocol was broken: it knows another value to be chosen than "
-      "others do. Once it is clear that it is the one that is wrong, replace it (`decreed join --replace n",
+      "consensus safety was violated: this node and others disagree on a chosen value. If this node's data is at "
+      "fault, replace it (`decreed join --replace n",
       self.value(), "`)");
 }
 
@@ -45,7 +45,7 @@ bool IntegrityMonitor::MayCopyState() const {
 
 void IntegrityMonitor::Halt(const std::string& reason) {
   if (is_halted()) return;
-  halt_reason_ = StrCat(reason, ". This node votes and serves no more, and keeps its data");
+  halt_reason_ = StrCat(reason, ". This node has stopped voting and serving, and keeps its data");
   is_newly_halted_ = true;
   LOG(ERROR) << "n" << self_ << ": " << halt_reason_;
 }

@@ -72,6 +72,7 @@ class IntegrityMonitor {
   const CopyWatch& copies() const { return copies_; }
   void OnStranger(NodeId node) { copies_.OnStranger(node); }
   void OnDurable(Ballot promised, Group group) { copies_.OnDurable(promised, group); }
+  void SkipAskingAboutCopies() { copies_.SkipAsking(); }
   // The nodes to ask now what they remember of this node's directory.
   std::vector<NodeId> ToAsk(Duration interval, Time now) { return copies_.ToAsk(configuration_, interval, now); }
   // Compares this node's directory with what another remembers of it. Returns false if it is an old copy.

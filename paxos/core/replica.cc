@@ -59,6 +59,7 @@ Replica::Replica(const Options& options, const Identity& self, const RecoveredSt
   CHECK(!self.life.IsZero());
   configuration_.NoteIncarnations(meeting_.roster());
   if (configuration_.next_id != kNoNode) configured_at_ = recovered.chosen_index;
+  if (!options.waits_for_unknown_members && configuration_.members.size() == 1) integrity_.SkipAskingAboutCopies();
   for (const Vote& vote : recovered.votes) NoteNeededSlots(vote.slot, *vote.entry, vote.ballot);
 }
 
@@ -188,11 +189,12 @@ const char* Replica::WhyIgnored(const Envelope& envelope) const {
     // One that was removed still reads for the clients that it has.
     const bool reads =
         configuration_.IsFormer(envelope.from) && std::holds_alternative<ReadIndexRequest>(envelope.message);
-    if (!has_begun() || !(reads || IsForStrangers(envelope.message))) return "from no member";
+    if (!has_begun() || !(reads || IsForStrangers(envelope.message))) return "from a non-member";
     RARE_CASE("a node that the configuration does not name was heard");
     return nullptr;
   }
-  if (!has_begun() && !std::holds_alternative<Introduction>(envelope.message)) return "the members have not met";
+  if (!has_begun() && !std::holds_alternative<Introduction>(envelope.message))
+    return "the cluster has not bootstrapped";
   if (!copies().has_asked() && !std::holds_alternative<Introduction>(envelope.message) &&
       !IsForStrangers(envelope.message)) {
     return "this node may not vote yet";
@@ -206,7 +208,7 @@ const char* Replica::WhyIgnored(const Envelope& envelope) const {
   }
   if (!envelope.to_life.IsZero() && envelope.to_life != self_.life) {
     RARE_CASE("an answer to an earlier life was dropped");
-    return "an answer to an earlier life of this node";
+    return "a response to an earlier run of this node";
   }
   return nullptr;
 }
@@ -215,7 +217,7 @@ bool Replica::HasSoundNumbers(const Envelope& envelope, Output& out) const {
   const KnownNumbers known{.round = HighestRound(), .window_slots = options_.window_slots_max};
   const Status status = CheckNumbers(envelope.message, known);
   if (status.ok()) return true;
-  out.problems.push_back(StrCat("n", envelope.from.value(), " sends what no member may; it is refused: ",
+  out.problems.push_back(StrCat("n", envelope.from.value(), " sent an invalid message, which was rejected: ",
                                 MessageName(envelope.message), ": ", std::string(status.message())));
   return false;
 }
@@ -338,11 +340,11 @@ void Replica::OnRefused(const Rejection& rejection, Time now, Output& out) {
 
 std::vector<std::string> Replica::Obstacles() const {
   if (is_halted()) return {integrity_.halt_reason()};
-  if (integrity_.is_quarantined()) return {"its state differs from that of most others"};
+  if (integrity_.is_quarantined()) return {"this node's state differs from the majority's; see `decree alarm list`"};
   if (!learner_.has_state()) {
     return {
-        "it has given up its state, as an operator has asked or a full disk requires; it only votes until it has taken "
-        "in that of another node"};
+        "this node's store was deleted, by `decreed rebuild` or for lack of disk space; it votes, but serves no "
+        "requests until it has downloaded a snapshot"};
   }
   return meeting_.Obstacles();
 }
@@ -392,7 +394,8 @@ void Replica::OnIntroduction(const Envelope& envelope, const Introduction& intro
   meeting_.OnIntroduction(envelope, introduction, outbox_);
   if (had_begun) return;
   configuration_.NoteIncarnations(meeting_.roster());
-  if (has_begun()) LOG(INFO) << "n" << self_.node << ": all members have met, the cluster begins";
+  if (has_begun())
+    LOG(INFO) << "n" << self_.node << ": all founding members have connected, and the cluster has bootstrapped";
 }
 
 // ---- State machines ----
@@ -594,7 +597,7 @@ void Replica::OnInstalled(const InstalledState& installed, Time now, Output& out
   BeginInput(now, out);
   CHECK(MayInstall());
   const Slot slot = installed.state.slot;
-  LOG(INFO) << "n" << self_.node << " has the state of another node: slot=" << slot << " before=" << applied_;
+  LOG(INFO) << "n" << self_.node << " installed a snapshot: slot=" << slot << " before=" << applied_;
   if (candidature_) StepDown("state_replaced", now, out);
   acceptor_.OnInstalled(slot);
   learner_.OnInstalled(slot);
@@ -624,7 +627,7 @@ bool Replica::MayGiveUpState(Time now) const {
 
 void Replica::OnStateGivenUp(Time now, Output& out) {
   BeginInput(now, out);
-  LOG(WARNING) << "n" << self_.node << " has given up its state: chosen_index=" << chosen_index();
+  LOG(WARNING) << "n" << self_.node << " deleted its store, and waits for a snapshot: chosen_index=" << chosen_index();
   if (candidature_) StepDown("state_given_up", now, out);
   learner_.OnStateGivenUp();
   reads_.RefuseAsked(RefusedRead::Reason::kNoLeader, out);

@@ -181,7 +181,7 @@ class Replica {
   const StateComparison& states() const { return integrity_.states(); }
   // No other member that was heard of lately will ask for a slot up to here.
   Slot HeldByOthers(Time now) const;
-  // It follows nobody and hears no quorum: whatever must be fresh is better asked of another node. Never true of
+  // It has no leader and hears no quorum: whatever must be fresh is better asked of another node. Never true of
   // a leader, for one that hears no quorum steps down.
   bool IsCutOff(Time now) const { return CutOffAt() <= now; }
   // When that turns true unless a quorum is heard before; kTimeNever if none is waited for.

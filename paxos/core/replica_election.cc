@@ -55,8 +55,8 @@ Ballot Replica::NextBallot() const { return {.round = HighestRound() + 1, .node 
 
 bool Replica::HasBallotsLeft(Output& out) const {
   if (HighestRound() < kRoundMax) return true;
-  out.problems.push_back(StrCat("no ballot is left above the promised one, ", acceptor_.promised().round,
-                                ": a faulty member has used them up. This node does not stand for election"));
+  out.problems.push_back(StrCat("ballot numbers are exhausted at round ", acceptor_.promised().round,
+                                ", which only a faulty member can cause. This node cannot become leader"));
   return false;
 }
 
@@ -174,7 +174,7 @@ void Replica::OnHeartbeatAck(const Envelope& envelope, const HeartbeatAck& ack, 
   leadership_->OnHeartbeatAck(envelope.from, ack, now);
   if (before <= now) {
     const Time until = leadership_->lease().HeldUntil(configuration_);
-    VLOG_IF(1, until > now) << "n" << self_.node << " holds a lease: ballot=" << ack.ballot
+    VLOG_IF(1, until > now) << "n" << self_.node << " holds the leader lease: ballot=" << ack.ballot
                             << " ms=" << ToMilliseconds(until - now);
   }
   proposer_.OnVoterKnows(envelope.from, ack.chosen_index);
@@ -222,7 +222,7 @@ const char* Replica::WhyNewLeader() const {
 
 void Replica::ForgetLeader(const char* reason, Output& out) {
   if (FollowsAnother()) {
-    LOG(INFO) << "n" << self_.node << " follows nobody: reason=" << reason << " predecessor=" << NameOf(leader_)
+    LOG(INFO) << "n" << self_.node << " has no leader: reason=" << reason << " predecessor=" << NameOf(leader_)
               << " ballot=" << leader_ballot_;
   }
   LoseLeader(out);
@@ -249,7 +249,7 @@ void Replica::LeaveToOneWithRoom(Time now, Output& out) {
   const NodeId heir = leadership_->HeirWithRoom(configuration_, acceptor_.dropped_index(), now);
   if (heir == kNoNode) return;
   RARE_CASE("a leader short of room on its disk handed over to another");
-  LOG(WARNING) << "n" << self_.node << " hands over to n" << heir << ", whose disk has room";
+  LOG(WARNING) << "n" << self_.node << " transfers leadership to n" << heir << ", whose disk has free space";
   leadership_->BeginTransfer(heir, now);
   proposer_.Close(out);
 }

@@ -28,31 +28,31 @@ Status Replica::ChangeMembers(const MemberChange& change, bool accepts_risk, Tim
 }
 
 Status Replica::CheckChange(const MemberChange& change, bool accepts_risk, Time now) const {
-  if (!leadership_ || proposer_.is_closed()) return absl::UnavailableError("this node does not lead");
+  if (!leadership_ || proposer_.is_closed()) return absl::UnavailableError("this node is not the leader");
   ASSIGN_OR_RETURN(const Configuration next, ConfigurationAfter(change));
   return next == configuration_ ? OkStatus() : CheckReady(next, accepts_risk, now);
 }
 
 Status Replica::TryToChange(const MemberChange& change, bool accepts_risk, Time now, Output& out) {
-  if (!leadership_ || proposer_.is_closed()) return absl::UnavailableError("this node does not lead");
-  if (!proposer_.HasRecovered()) return absl::UnavailableError("a change of the members is under way");
+  if (!leadership_ || proposer_.is_closed()) return absl::UnavailableError("this node is not the leader");
+  if (!proposer_.HasRecovered()) return absl::UnavailableError("another membership change is in progress");
   ASSIGN_OR_RETURN(Configuration next, ConfigurationAfter(change));
   if (!IsConfigurationSettled()) {
     // Each node notes what it knows to be chosen beside the next slot that it writes.
     if (proposer_.slots_in_flight() == 0) proposer_.ProposeNoOp();
-    return absl::UnavailableError("a change of the members is being made known to all");
+    return absl::UnavailableError("the last membership change has not reached all members yet");
   }
   if (next == configuration_) return OkStatus();
   RETURN_IF_ERROR(CheckReady(next, accepts_risk, now));
   if (!next.IsVoter(self_.node)) {
     leadership_->BeginTransfer(kNoNode, now);
     proposer_.Close(out);
-    return absl::UnavailableError("the leader hands over, for it is to go");
+    return absl::UnavailableError("the leader is transferring leadership before its removal");
   }
   if (next.cluster_id == 0) next.cluster_id = meeting_.ClusterId();
-  LOG(INFO) << "n" << self_.node << " changes the members: " << next << " before: " << configuration_;
+  LOG(INFO) << "n" << self_.node << " proposes a membership change: " << next << " before: " << configuration_;
   proposer_.ProposeConfiguration(next, now);
-  return absl::UnavailableError("the change is being decided");
+  return absl::UnavailableError("the change is waiting for a quorum");
 }
 
 StatusOr<Configuration> Replica::ConfigurationAfter(const MemberChange& change) const {
@@ -66,12 +66,11 @@ Status Replica::CheckSpoken(uint32_t level) const {
     const auto found = held_.find(member.id);
     if (found == held_.end() || last_input_ - found->second.heard > kVersionKnownFor) {
       return absl::FailedPreconditionError(
-          StrCat("n", member.id.value(), " is not there, and nobody knows which version it runs. Start or remove it"));
+          StrCat("n", member.id.value(), " is unreachable, so its version is unknown. Start or remove it"));
     }
     if (found->second.speaks == level) continue;
-    return absl::FailedPreconditionError(
-        StrCat("n", (found->second.speaks < level ? member.id : self_.node).value(),
-               " still runs an older version than other members. First install the newest version there, too"));
+    return absl::FailedPreconditionError(StrCat("n", (found->second.speaks < level ? member.id : self_.node).value(),
+                                                " still runs an older version than other members. Upgrade it first"));
   }
   return OkStatus();
 }
@@ -96,19 +95,19 @@ Status Replica::CheckReady(const Configuration& next, bool accepts_risk, Time no
 
 Status Replica::CheckReachableQuorum(const Configuration& next, bool accepts_risk, Time now) const {
   if (!next.IsVoter(self_.node) && leadership_->Heir(configuration_, now) == kNoNode) {
-    return absl::FailedPreconditionError(StrCat("n", self_.node.value(),
-                                                " leads, and no other member with a vote is there that could. First "
-                                                "start one, or give one a vote"));
+    return absl::FailedPreconditionError(StrCat(
+        "n", self_.node.value(),
+        " is the leader, and no other voting member is available to take over. First start one, or promote a learner"));
   }
   for (const Member& member : next.members) {
     // The operator may have stopped it to downgrade it.
     if (next.level.number > configuration_.level.number && !leadership_->IsReady(member.id, kNoSlot, now)) {
-      return absl::FailedPreconditionError(
-          StrCat("n", member.id.value(), " is not there, and may come back with an older version. Start or remove it"));
+      return absl::FailedPreconditionError(StrCat(
+          "n", member.id.value(), " is unreachable, and may come back with an older version. Start or remove it"));
     }
   }
   const uint32_t needed = std::max(next.q1, next.q2);
-  const std::string quorum = StrCat("it would need ", needed, " of ", next.VoterCount(), " voters");
+  const std::string quorum = StrCat("a quorum would need ", needed, " of ", next.VoterCount(), " voters");
   uint32_t ready = 0;
   bool are_the_same = next.VoterCount() == configuration_.VoterCount();
   std::string missing;
@@ -119,7 +118,8 @@ Status Replica::CheckReachableQuorum(const Configuration& next, bool accepts_ris
       ++ready;
     } else if (is_new) {
       return absl::FailedPreconditionError(
-          StrCat("n", member.id.value(), " is not there or has not caught up yet; it gets a vote when it has"));
+          StrCat("n", member.id.value(),
+                 " is unreachable or has not caught up yet; it can be promoted once it has caught up"));
     } else {
       missing += StrCat(missing.empty() ? "n" : ", n", member.id.value());
     }
@@ -127,8 +127,8 @@ Status Replica::CheckReachableQuorum(const Configuration& next, bool accepts_ris
   }
   if (are_the_same) return OkStatus();
   if (ready < needed) {
-    return absl::FailedPreconditionError(StrCat("the cluster would stop: ", quorum, ", and only ", ready,
-                                                " are there. First start or replace ", missing));
+    return absl::FailedPreconditionError(StrCat("the change would stop the cluster: ", quorum, ", and only ", ready,
+                                                " are available. First start or replace ", missing));
   }
   const bool is_growing = next.VoterCount() > configuration_.VoterCount();
   if (ready > needed || is_growing || accepts_risk) return OkStatus();
@@ -136,9 +136,9 @@ Status Replica::CheckReachableQuorum(const Configuration& next, bool accepts_ris
       std::find_if(next.members.begin(), next.members.end(), [](const Member& member) { return !member.voter; });
   const std::string remedy = learner == next.members.end()
                                  ? "Add a member first"
-                                 : StrCat("Wait until n", learner->id.value(), " has its vote");
-  return absl::FailedPreconditionError(StrCat("one more death would then stop the cluster: ", quorum,
-                                              ", and just so many are there. ", remedy,
+                                 : StrCat("Wait until n", learner->id.value(), " is a voting member");
+  return absl::FailedPreconditionError(StrCat("after this change the cluster would tolerate no failure: ", quorum,
+                                              ", and exactly that many are available. ", remedy,
                                               ", or accept that risk (`--accept-risk`)"));
 }
 
@@ -166,8 +166,8 @@ std::optional<Rejection> Replica::WhyRefused(NodeId node, Life life) const {
 bool Replica::MayGoOnUnder(const Configuration& configuration, Time now, Output& out) {
   const Member* const self = configuration.Find(self_.node);
   if (self != nullptr && self->incarnation != self_.incarnation) {
-    integrity_.Halt(StrCat("the cluster's configuration names another incarnation of n", self_.node.value(),
-                           ": this directory was formatted anew, and may not be used under this id"));
+    integrity_.Halt(StrCat("the cluster's configuration names another data directory for n", self_.node.value(),
+                           ": this one was reformatted, and must not reuse the id; run `decreed join --replace`"));
   } else if (configuration.level.number > options_.speaks.number) {
     integrity_.Exit(std::string(NeedsNewerVersion(configuration.level).message()));
   }

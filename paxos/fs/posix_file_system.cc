@@ -215,7 +215,7 @@ Status PosixFileSystem::Remove(const std::string& path) {
 
 Status PosixFileSystem::CreateDirectory(const std::string& path) {
   if (mkdir(path.c_str(), S_IRWXU) == 0) return OkStatus();
-  if (errno != EEXIST) return ErrorOf(path, "make the directory");
+  if (errno != EEXIST) return ErrorOf(path, "create the directory");
   struct stat status;
   if (stat(path.c_str(), &status) != 0) return ErrorOf(path, "stat");
   if (S_ISDIR(status.st_mode)) return OkStatus();
@@ -255,7 +255,7 @@ bool PosixFileSystem::Exists(const std::string& path) {
 
 StatusOr<uint64_t> PosixFileSystem::FreeBytes(const std::string& directory) {
   struct statvfs disk;
-  if (statvfs(directory.c_str(), &disk) != 0) return ErrorOf(directory, "find out how much room there is");
+  if (statvfs(directory.c_str(), &disk) != 0) return ErrorOf(directory, "determine the free space");
   return static_cast<uint64_t>(disk.f_bavail) * disk.f_frsize;
 }
 

@@ -39,8 +39,7 @@ Status RemoveUnfinishedFormat(FileSystem& files, const std::string& path) {
     if (is_unused) continue;
     return absl::FailedPreconditionError(
         StrCat(file_path, " is in use, though ", IdentityPath(path),
-               " is missing: this node may "
-               "have promised and accepted; restore that file, or give another directory"));
+               " is missing: this node may have voted; restore that file, or give another directory"));
   }
   for (const std::string& name : names) {
     if (name != "lock") RETURN_IF_ERROR(files.Remove(StrCat(path, "/", name)));

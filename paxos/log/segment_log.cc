@@ -32,7 +32,7 @@ constexpr int kFullEverySeconds = 10;
 void Require(const Status& status) {
   if (status.ok()) return;
   EndProcess(StrCat("the log cannot be written: ", std::string(status.message()),
-                    ". The process ends; start it again when the disk is well"));
+                    ". The node exits; repair the disk, then restart it"));
 }
 
 // Whether there was room. Any other error ends the process.
@@ -40,7 +40,7 @@ bool HasRoom(const Status& written) {
   if (!absl::IsResourceExhausted(written)) Require(written);
   if (written.ok()) return true;
   RARE_CASE("a write of the log found no room");
-  LOG_EVERY_T(ERROR, kFullEverySeconds) << "the log cannot be written before there is room: " << written;
+  LOG_EVERY_T(ERROR, kFullEverySeconds) << "the disk is full; writes to the log wait for free space: " << written;
   return false;
 }
 
@@ -179,7 +179,7 @@ Status FileSegmentLog::ScanSegments(const OnProgress& on_progress) {
   // All groups of segments that were trimmed count as read: this one may have none yet.
   last_group_ = segments_.HeaderOf(first).first_group.Previous();
   for (uint64_t number = first; number < tail_segment; ++number) {
-    if (on_progress) on_progress("the log is being read", number - first, tail_segment - first + 1);
+    if (on_progress) on_progress("reading the log", number - first, tail_segment - first + 1);
     const SegmentHeader& next = segments_.HeaderOf(number + 1);
     ASSIGN_OR_RETURN(const Segment* const segment, segments_.Open(number));
     if (TakeIndex(*segment, next)) continue;
@@ -237,7 +237,8 @@ void FileSegmentLog::WriteIndex(uint64_t segment) {
     index.records.push_back({.slot = slot, .offset = position->offset, .bytes = position->bytes});
   }
   const Status written = WriteSegmentIndex(files_, segments_.At(segment), index);
-  LOG_IF(WARNING, !written.ok()) << "the next start will read a segment, for its index cannot be written: " << written;
+  LOG_IF(WARNING, !written.ok()) << "cannot write a log segment's index, so the next start will scan the segment: "
+                                 << written;
 }
 
 Status FileSegmentLog::WriteRecovered() {
@@ -402,7 +403,7 @@ StatusOr<Vote> FileSegmentLog::ReadRecord(Slot slot, const RecordPosition& posit
   ASSIGN_OR_RETURN(const std::string bytes, segment->file().Read(position.offset, position.bytes));
   const auto header = DecodeHeader(bytes, segment->seed(), position.offset);
   if (!header || header->slot != slot || header->RecordBytes() != position.bytes) {
-    return DamagedError(where, StrCat("the record of slot ", slot.value(), " is not there"));
+    return DamagedError(where, StrCat("the record of slot ", slot.value(), " is missing"));
   }
   const std::string_view body = std::string_view(bytes).substr(kRecordHeaderBytes);
   if (!IsBodyIntact(*header, body, segment->seed(), position.offset)) {

@@ -384,8 +384,9 @@ void Node::MakeRoomForSnapshot() {
   const bool may_give_up = !had_state || replica_.MayGiveUpState(clock_.Now());
   if (news.has_value() && !may_give_up) {
     NoteProblem(absl::ResourceExhaustedError(
-        StrCat("no log has any more what this node lacks, and its disk has no room for another node's state of ",
-               *news >> 20, " MiB beside its own, which it gives up as soon as no other member lacks more")));
+        StrCat("this node needs a snapshot of ", *news >> 20,
+               " MiB, which does not fit on its disk beside its store. It will delete its store first, once no other "
+               "member is further behind; free disk space to avoid that")));
   }
   // It may be asked for again by now, or not be needed any more.
   const bool is_missing = replica_.learner().snapshot().is_waiting();
@@ -395,7 +396,7 @@ void Node::MakeRoomForSnapshot() {
   // For want of room the log may not have been cut off where it was installed.
   if (had_state && !log_.log()->DropUpTo(state_machine_.installed())) {
     return NoteProblem(
-        absl::ResourceExhaustedError("the disk is too full to give up the state for that of another node"));
+        absl::ResourceExhaustedError("the disk is too full to replace the store with a snapshot; free some space"));
   }
   if (const Status given_up = state_machine_.GiveUp(bytes); !given_up.ok()) return NoteProblem(given_up);
   if (!had_state) return;

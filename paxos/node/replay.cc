@@ -17,10 +17,10 @@ namespace {
 // Nothing is trimmed before the state machine holds it durably (rule 11), so this is another store than the log's.
 Status CheckStoreReaches(Slot applied, Slot trim_point) {
   if (applied >= trim_point) return OkStatus();
-  return absl::DataLossError(StrCat("the store has applied slot ", applied.value(),
-                                    " only, and the log no longer has the slots up to ", trim_point.value(),
-                                    ": the store is lost, or older than the log. Put the right store back, or give "
-                                    "the state up (`decreed rebuild`)"));
+  return absl::DataLossError(
+      StrCat("the store has applied slot ", applied.value(), " only, and the log no longer has the slots up to ",
+             trim_point.value(),
+             ": the store is lost, or older than the log. Put the right store back, or run `decreed rebuild`"));
 }
 
 Status CheckNextSlot(Slot found, Slot wanted, Slot chosen_index) {
@@ -36,9 +36,8 @@ Status CheckLogReaches(Slot last_slot, Slot applied) {
   if (last_slot >= applied) return OkStatus();
   return absl::DataLossError(
       StrCat("the log ends at slot ", last_slot.value(), ", but the store has applied slot ", applied.value(),
-             ": the end of the log is lost, or it is older than the store. What this node has voted for is "
-             "forgotten, so it may not go on. Put the right log back, or replace this node (`decreed join "
-             "--replace`)"));
+             ": the end of the log is lost, or the log is older than the store. This node has lost votes, so it must "
+             "not rejoin. Put the right log back, or replace this node (`decreed join --replace`)"));
 }
 
 // What follows a configuration may be for newer versions only.
@@ -53,7 +52,7 @@ Status Replay(const Options& options, SegmentLog& log, StateMachine& machine, Sl
   const uint64_t before = machine.applied().value();
   while (machine.applied() < chosen_index) {
     if (on_progress) {
-      on_progress("what the store lacks is being applied", machine.applied().value() - before,
+      on_progress("replaying the log into the store", machine.applied().value() - before,
                   chosen_index.value() - before);
     }
     const Slot first = machine.applied().Next();
@@ -96,8 +95,7 @@ StatusOr<Slot> BringUpToDate(const Options& options, SegmentLog& log, StateMachi
   const Slot restored = log.identity().joined.has_value() ? kNoSlot : log.identity().founding.restored.slot;
   if (machine.has_state() && recovered.trim_point == kNoSlot && machine.applied() < restored) {
     return absl::FailedPreconditionError(
-        "the backup that this node is to begin with was not restored to its end. Remove the data directory, and run "
-        "`decreed restore` again");
+        "the restore of this node's backup is incomplete. Remove the data directory, and run `decreed restore` again");
   }
   // The process has ended between the two: a state was installed, but the log not yet cut off.
   if (machine.installed() > recovered.trim_point && !IsPlanted(PlantedBug::kLogNotCutOff)) {

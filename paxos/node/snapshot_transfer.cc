@@ -21,7 +21,7 @@ void SnapshotTransfer::Read(const SnapshotRead& read, Time now) {
   if (held.life == read.life && held.is_reading) return;
   if (request.slot == kNoSlot) {
     held = {.life = read.life, .reader = machine_.TakeSnapshot(), .used = now};
-    LOG(INFO) << "sends a snapshot: to=n" << read.to << " slot=" << held.reader->slot()
+    LOG(INFO) << "sending a snapshot: to=n" << read.to << " slot=" << held.reader->slot()
               << " bytes=" << held.reader->bytes();
   }
   const bool is_held = held.life == read.life && held.reader != nullptr;

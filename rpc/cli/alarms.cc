@@ -29,7 +29,7 @@ void Print(const RaisedAlarms& alarms, const Output& output) {
 
 int ListAlarms(Client& client, const Output& output) {
   std::map<std::pair<uint32_t, std::string>, v1::RaisedAlarm> known;
-  Status answered = absl::UnavailableError("no node answers");
+  Status answered = absl::UnavailableError("no node responds; check --endpoints, and see `decree health`");
   RetryUntilTimeout(client, [&] {
     for (const NodeAnswer& answer : AskAll(client)) {
       if (!answer.status.ok()) {

@@ -48,7 +48,7 @@ Status ReadAll(Client& client, size_t node, BackupFileWriter& writer, v1::Backup
     ASSIGN_OR_RETURN(const v1::ReadBackupResponse response, client.ReadBackup(node, request));
     v1::BackupBlock block;
     if (!block.ParseFromString(response.block()) || block.has_head() != (progress == nullptr)) {
-      return absl::InternalError("the node sends what is no part of a backup");
+      return absl::InternalError("the node sent a malformed backup block");
     }
     RETURN_IF_ERROR(writer.Write(block));
     if (block.has_head()) {
@@ -73,9 +73,9 @@ StatusOr<v1::BackupHead> ReadAnyNode(Client& client, BackupFileWriter& writer) {
     std::string why_not;
     RetryUntilTimeout(client, [&] { return !(nodes = NodesToRead(client, why_not)).empty(); });
     if (nodes.empty() && error.ok()) {
-      return absl::UnavailableError(StrCat("no node answers that could be read", why_not,
-                                           ". See `decree health`. If most nodes are lost for good, `decreed backup` "
-                                           "reads the data directory of one that is left"));
+      return absl::UnavailableError(StrCat("no node can serve a backup", why_not,
+                                           ". See `decree health`. If most nodes are permanently lost, run `decreed "
+                                           "backup` on the data directory of a surviving one"));
     }
     if (nodes.empty()) break;
     for (const size_t node : nodes) {
@@ -86,7 +86,8 @@ StatusOr<v1::BackupHead> ReadAnyNode(Client& client, BackupFileWriter& writer) {
       error = status;
       is_one_busy |= absl::IsResourceExhausted(status);
       if (absl::IsResourceExhausted(status)) continue;
-      std::cerr << "decree: " << client.options().endpoints[node] << ": " << status.message() << "; begins anew\n";
+      std::cerr << "decree: " << client.options().endpoints[node] << ": " << status.message()
+                << "; restarting the backup\n";
     }
     if (!is_one_busy) ++round;
     std::this_thread::sleep_for(kPause);
@@ -104,7 +105,7 @@ void Tell(const Output& output, std::ostream& out, const char* done, const v1::B
                            {"changes", changes}});
   }
   out << done << " cluster '" << head.cluster() << "' at revision " << head.revision() << " (epoch "
-      << head.store_epoch() << "), with " << changes << " changes; it can be read back to revision "
+      << head.store_epoch() << "), with " << changes << " changes; its history starts at revision "
       << head.oldest_revision() << '\n';
 }
 
@@ -130,7 +131,7 @@ int VerifyBackup(const Output& output, const std::string& file) {
     is_last = !changes->has_value();
     progress.Update((*reader)->changes(), (*reader)->bytes(), is_last);
   }
-  Tell(output, std::cout, "sound: a backup of", (*reader)->head(), (*reader)->changes());
+  Tell(output, std::cout, "valid: a backup of", (*reader)->head(), (*reader)->changes());
   return kDone;
 }
 

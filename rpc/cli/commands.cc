@@ -60,15 +60,16 @@ StateText TextOf(v1::OutcomeResponse::State state) {
   using Response = v1::OutcomeResponse;
   switch (state) {
     case Response::STATE_NOT_YET:
-      return {"not_yet", "not carried out so far; a copy may still be under way (--settle settles it)"};
+      return {"not_yet", "not executed so far, but a copy may still be in flight; --settle prevents its execution"};
     case Response::STATE_ANSWERED:
       return {"answered", "carried out"};
     case Response::STATE_REFUSED:
-      return {"refused", "refused, and not carried out: "};
+      return {"refused", "rejected, and not executed: "};
     case Response::STATE_SETTLED:
-      return {"settled", "never was and never will be carried out"};
+      return {"settled", "not executed, and never will be"};
     case Response::STATE_FORGOTTEN:
-      return {"forgotten", "forgotten: its client had the answer, or gave it up and went on"};
+      return {"forgotten",
+              "unknown: the session has discarded the result, because the client acknowledged or abandoned the write"};
     default:
       return {"unknown", "in a state that this program does not know; run the cluster's version"};
   }
@@ -149,8 +150,8 @@ int Fail(const Output& output, const Status& status) {
     if (detail.reason() == v1::ErrorDetail::REASON_PERMISSION_DENIED && !output.needed_rights.empty())
       std::cerr << "decree: this command needs " << output.needed_rights << '\n';
     if (detail.number() != 0) {
-      std::cerr << "decree: to learn what became of it: decree outcome " << detail.session() << ' ' << detail.number()
-                << '\n';
+      std::cerr << "decree: to find out whether the write was executed, run: decree outcome " << detail.session() << ' '
+                << detail.number() << '\n';
     }
   }
   // A script that tries again until its condition holds would never end with a request that is too large.
@@ -247,8 +248,7 @@ int TransferLeadership(Client& client, const Output& output, uint32_t heir) {
   } else if (is_as_asked) {
     std::cout << 'n' << response->leader() << " leads\n";
   } else {
-    std::cerr << "decree: n" << heir << " was to lead, but has not taken leadership over in time; n"
-              << response->leader() << " leads\n";
+    std::cerr << "decree: n" << heir << " did not take over in time; n" << response->leader() << " is the leader\n";
   }
   return is_as_asked ? kDone : kFailed;
 }

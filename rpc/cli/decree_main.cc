@@ -71,7 +71,7 @@ int TellWrongUsage(bool as_json, const std::string& text) {
 void AddOptionsAndCommands(CLI::App& app, LayeredOptions& all, Arguments& arguments) {
   all.Add("endpoints", arguments.endpoints, "Client addresses of the nodes, separated by commas")
       ->delimiter(',')
-      ->check(Address());
+      ->check(Endpoint());
   all.AddDuration("timeout", arguments.timeout, "Time limit for each request, including retries", Milliseconds(1),
                   Seconds(86'400));
   all.Add(

@@ -86,12 +86,12 @@ class Exporter {
     const uint64_t revision = left->header.revision;
     if (left->header.prefix != request_.prefix || left->header.cluster_id != header_.cluster_id ||
         (request_.revision != 0 && request_.revision != revision)) {
-      return absl::FailedPreconditionError(
-          StrCat(path, " is left of another export: ", left->header.cluster_id == header_.cluster_id ? "" : "another ",
-                 "cluster \"", Escape(left->header.cluster), "\", revision ", revision, ", prefix \"",
-                 Escape(left->header.prefix), "\". End that one, or remove the file"));
+      return absl::FailedPreconditionError(StrCat(
+          path, " is left over from another export: ", left->header.cluster_id == header_.cluster_id ? "" : "another ",
+          "cluster \"", Escape(left->header.cluster), "\", revision ", revision, ", prefix \"",
+          Escape(left->header.prefix), "\". Finish that export with --resume, or remove the file"));
     }
-    std::cerr << "decree: goes on with " << path << ", of revision " << revision << ", behind " << CountText(left->keys)
+    std::cerr << "decree: resuming " << path << " at revision " << revision << ", after " << CountText(left->keys)
               << '\n';
     header_ = left->header;
     keys_ = left->keys;
@@ -121,12 +121,12 @@ class Exporter {
     const bool is_the_last_there =
         last_line_.empty() || (!keys.empty() && MakeLine(keys.front().key, keys.front().value) == last_line_);
     if (!is_the_last_there) {
-      return absl::AbortedError(
-          StrCat(PartPath(request_.file), " does not end with a key and value that there were; begin anew"));
+      return absl::AbortedError(StrCat(
+          PartPath(request_.file), " ends with a record that does not match the store; export again without --resume"));
     }
     if (!has_begun() || header_.store_epoch == epoch) return OkStatus();
-    return absl::AbortedError(StrCat("the store has been restored since (epoch ", epoch, ", was ", header_.store_epoch,
-                                     "); what was exported is of no use any more; begin anew"));
+    return absl::AbortedError(StrCat("the cluster was restored during the export (epoch ", epoch, ", was ",
+                                     header_.store_epoch, "); export again without --resume"));
   }
 
   Status WritePage(const v1::RangeResponse& page) {
@@ -171,8 +171,8 @@ int Export(Client& client, const Output& output, const ExportRequest& request) {
     // Others write faster than this reads.
     const bool is_too_late = exporter.has_begun() && absl::IsOutOfRange(status);
     const bool can_go_on = exporter.has_begun() && HasPart(request.file) && !absl::IsAborted(status) && !is_too_late;
-    const char* const advice = is_too_late ? "; begin anew, or use `decree backup`, which needs no old versions"
-                               : can_go_on ? "; the same command with --resume goes on from here, at the same revision"
+    const char* const advice = is_too_late ? "; export again, or use `decree backup`, which compaction cannot interrupt"
+                               : can_go_on ? "; the same command with --resume continues at the same revision"
                                            : "";
     return Fail(output, Reworded(status, StrCat(status.message(), advice)));
   }

@@ -91,7 +91,7 @@ StatusOr<std::optional<PartialExport>> ReadPartialExport(const std::string& path
   // A last line without a line end is incomplete.
   if (std::getline(file, line) && !file.eof()) header = ParseHeaderLine(line);
   if (!header.has_value()) {
-    return absl::FailedPreconditionError(StrCat(path, " is in the way: it is not what an export has left; remove it"));
+    return absl::FailedPreconditionError(StrCat(path, " exists, but is not a partial export; remove it"));
   }
   found.header = *std::move(header);
   found.bytes = line.size() + 1;

@@ -140,7 +140,7 @@ int Import(Client& client, const Output& output, const ImportRequest& request) {
   if (const Status status = importer.Run(); !status.ok()) {
     Fail(output, Reworded(status, StrCat(status.message(), " (imported ", CountText(importer.done()), "; ",
                                          FirstToDo(status, importer.unit()), "the same command with --from-line ",
-                                         std::max(importer.next_line(), request.from_line), " goes on)")));
+                                         std::max(importer.next_line(), request.from_line), " continues)")));
     return InterruptedBy() == 0 ? kFailed : kInterrupted + InterruptedBy();
   }
   if (request.from_line > importer.next_line()) {

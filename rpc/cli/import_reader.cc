@@ -29,7 +29,7 @@ StatusOr<std::string> DetectSeparator(std::string_view row) {
     if (found.find(row[at]) == std::string::npos) found += row[at];
   }
   if (found.size() < 2) return found.empty() ? "\t" : found;
-  return absl::InvalidArgumentError("it has both commas and semicolons; give --separator , or --separator ';'");
+  return absl::InvalidArgumentError("the line has both commas and semicolons; give --separator , or --separator ';'");
 }
 
 }  // namespace
@@ -72,7 +72,7 @@ Status ImportReader::ReadAnyFormat() {
   if (options.separator.empty()) {
     ASSIGN_OR_RETURN(options.separator, DetectSeparator(row));
     if (is_open && options.separator != "\t" && row.find('=') < row.find(options.separator))
-      input_.WarnOnce(StrCat("it looks like NAME=VALUE, but is split at \"", options.separator,
+      input_.WarnOnce(StrCat("the line looks like NAME=VALUE, but is split at \"", options.separator,
                              "\"; --separator chooses where to split"));
     if (options.format == "csv" && options.separator == "\t" && tab == std::string::npos) options.separator = ",";
   }

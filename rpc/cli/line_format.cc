@@ -50,7 +50,7 @@ absl::Status WrongEscape(std::string_view text, size_t at) {
   // The rest may be anything, and may be cut within a letter.
   const size_t end = std::min(text.find_first_not_of(kLettersAndDigits, at + 1), at + 4);
   return absl::InvalidArgumentError(
-      StrCat("\"", std::string(text.substr(at, end - at)), "\" is no escape; there are \\\\ \\t \\n \\r and \\xHH"));
+      StrCat("\"", std::string(text.substr(at, end - at)), "\" is not a valid escape; use \\\\ \\t \\n \\r or \\xHH"));
 }
 
 }  // namespace
@@ -122,7 +122,7 @@ std::string MakeLine(std::string_view key, std::string_view value) { return Esca
 StatusOr<std::pair<std::string, std::string>> ParseLine(std::string_view line) {
   const size_t tab = line.find('\t');
   if (tab == std::string_view::npos || tab == 0) {
-    return absl::InvalidArgumentError("it is not of the form KEY<TAB>VALUE");
+    return absl::InvalidArgumentError("the line is not of the form KEY<TAB>VALUE");
   }
   ASSIGN_OR_RETURN(std::string key, Unescape(line.substr(0, tab)));
   ASSIGN_OR_RETURN(std::string value, Unescape(line.substr(tab + 1)));

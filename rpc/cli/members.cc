@@ -16,7 +16,7 @@ using nlohmann::json;
 using Members = google::protobuf::RepeatedPtrField<v1::Member>;
 
 StatusOr<Members> AskForMembers(Client& client) {
-  StatusOr<Members> members = absl::UnavailableError("no node answers");
+  StatusOr<Members> members = absl::UnavailableError("no node responds; check --endpoints, and see `decree health`");
   RetryUntilTimeout(client, [&] {
     for (size_t endpoint = 0; endpoint < client.options().endpoints.size(); ++endpoint) {
       const StatusOr<v1::NodeStatusResponse> status = client.NodeStatus(endpoint);
@@ -49,7 +49,7 @@ void PrintTable(const Members& members) {
     std::cout << std::left << std::setw(6) << node << std::setw(6) << vote << std::setw(static_cast<int>(width) + 2)
               << peer << client << '\n';
   };
-  row("NODE", "VOTE", "PEERS CALL", "CLIENTS CALL");
+  row("NODE", "VOTE", "PEER ADDRESS", "CLIENT ADDRESS");
   for (const v1::Member& member : members) {
     row(StrCat("n", member.id()), member.voter() ? "yes" : "no", member.peer_address(), member.client_address());
   }
@@ -86,10 +86,10 @@ int ExplainHowToAdd(Client& client, const Output& output) {
     PrintJson(std::cout, {{"node", response->node()}, {"join", join}});
     return kDone;
   }
-  std::cout << "A machine joins by itself. Run there, with its own name or address as HOST:\n\n  " << join
-            << "\n\nand start it with `decreed serve --data /var/lib/decree`. It will be n" << response->node()
-            << ", and gets its vote when it has caught up.\n"
-               "With --replace NODE it gets that of a node that has gone, or is to go.\n";
+  std::cout << "Run this on the new machine, with its name or address as HOST:\n\n  " << join
+            << "\n\nThen start it with `decreed serve --data /var/lib/decree`. It will be n" << response->node()
+            << ", and becomes a voting member once it has caught up.\nAdd --replace NODE to replace an existing or "
+               "lost member.\n";
   return kDone;
 }
 
@@ -100,7 +100,7 @@ int ChangeMembers(Client& client, const Output& output, const v1::ChangeMembersR
     PrintJson(std::cout, {{"changed", !request.dry_run()}, {"members", MembersToJson(response->members())}});
     return kDone;
   }
-  if (request.dry_run()) std::cout << "Nothing was changed. It is possible now, and the members would be:\n";
+  if (request.dry_run()) std::cout << "Nothing was changed. The change is possible, and the members would be:\n";
   PrintTable(response->members());
   return kDone;
 }

@@ -11,11 +11,7 @@
 
 namespace decree::rpc::cli {
 
-std::string WhySilent(const NodeAnswer& answer) {
-  constexpr std::string_view kRequest = "status: ";
-  const std::string text(answer.status.status().message());
-  return text.starts_with(kRequest) ? text.substr(kRequest.size()) : text;
-}
+std::string WhySilent(const NodeAnswer& answer) { return std::string(answer.status.status().message()); }
 
 void RetryUntilTimeout(const Client& client, const std::function<bool()>& attempt) {
   constexpr std::chrono::milliseconds kRetryAfter(100);
@@ -32,6 +28,9 @@ std::vector<NodeAnswer> AskAll(Client& client) {
   for (size_t i = 0; i < endpoints.size(); ++i) {
     answers.push_back({.endpoint = endpoints[i], .status = pending[i].Get()});
   }
+  if (endpoints == kDefaultEndpoints && answers[0].status.ok() && answers[0].status->members_size() == 1) {
+    std::erase_if(answers, [](const NodeAnswer& answer) { return !answer.status.ok(); });
+  }
   return answers;
 }
 
@@ -44,12 +43,7 @@ StatusOr<std::vector<NodeAnswer>> AskAllMembers(Client& client) {
     present.insert(answer.status->node());
     for (const v1::Member& member : answer.status->members()) unasked.emplace(member.client_address(), member.id());
   }
-  for (NodeAnswer& answer : answers) {
-    const bool is_member = unasked.erase(answer.endpoint) > 0;
-    if (answer.status.ok() || is_member || present.empty()) continue;
-    answer.status = absl::UnavailableError(
-        StrCat(WhySilent(answer), ". No member has this address; if one had it, take it out of --endpoints"));
-  }
+  for (const NodeAnswer& answer : answers) unasked.erase(answer.endpoint);
   // One may have answered at another name of its address.
   std::erase_if(unasked, [&](const auto& member) { return present.contains(member.second); });
   if (unasked.empty()) return answers;

@@ -7,14 +7,12 @@
 
 #include "decree/client.h"
 #include "paxos/base/status.h"
+#include "rpc/common/cluster_health.h"
 
 namespace decree::rpc::cli {
 
-// An endpoint's answer, or why there is none.
-struct NodeAnswer {
-  std::string endpoint;
-  StatusOr<v1::NodeStatusResponse> status;
-};
+// The ports of deploy/cluster.sh. `decreed dev` has only the first.
+inline const std::vector<std::string> kDefaultEndpoints = {"127.0.0.1:7001", "127.0.0.1:7002", "127.0.0.1:7003"};
 
 // Why there is no answer.
 std::string WhySilent(const NodeAnswer& answer);
@@ -23,10 +21,10 @@ std::string WhySilent(const NodeAnswer& answer);
 // for a node's status.
 void RetryUntilTimeout(const Client& client, const std::function<bool()>& attempt);
 
-// Asks all endpoints at once.
+// Asks all endpoints at once. Omits the unused default endpoints if the first is a cluster of one node.
 std::vector<NodeAnswer> AskAll(Client& client);
 
-// Asks the other members, too, that those have named. A silent endpoint that is no member's address says so.
+// Asks the other members, too, that those have named.
 StatusOr<std::vector<NodeAnswer>> AskAllMembers(Client& client);
 
 }  // namespace decree::rpc::cli

@@ -98,11 +98,12 @@ v1::RangeRequest CountRequestFor(const v1::DeleteRangeRequest& del, uint32_t lim
 // Asks on the terminal. Returns the keys that were confirmed.
 StatusOr<Count> Confirm(Client& client, const v1::DeleteRangeRequest& del) {
   if (isatty(STDIN_FILENO) == 0) {
-    return absl::FailedPreconditionError("this may delete many keys, and nobody is there to be asked; add --yes");
+    return absl::FailedPreconditionError(
+        "this may delete many keys, and standard input is not a terminal to confirm it; add --yes");
   }
   ASSIGN_OR_RETURN(const Count count, CountKeys(client, CountRequestFor(del, 0)));
   std::cerr << "Delete " << CountText(count.keys);
-  if (kv::RangeOf(del) == kv::KeyRange()) std::cerr << ", all that there are";
+  if (kv::RangeOf(del) == kv::KeyRange()) std::cerr << ", which is the whole store";
   if (!del.prefix().empty())
     std::cerr << " that begin" << (count.keys == 1 ? "s" : "") << " with " << Escape(del.prefix());
   if (!del.first().empty()) std::cerr << " from " << Escape(del.first());
@@ -162,7 +163,8 @@ class Deletion {
     if (response.deleted() > 0) ++parts_;
     for (const v1::KeyValue& kv : response.previous()) PrintKeyAndValue(output_, ViewOf(kv));
     if (response.previous_omitted())
-      std::cerr << "decree: what " << CountText(response.deleted()) << " held is not told\n";
+      std::cerr << "decree: the node omitted the previous values of " << CountText(response.deleted())
+                << "; see `decree history`\n";
     progress_.Update(deleted_, 0, is_last);
   }
 
@@ -203,7 +205,8 @@ int History(Client& client, const Output& output, v1::HistoryRequest request) {
     const StatusOr<v1::HistoryResponse> page = client.History(request);
     if (!page.ok()) return Fail(output, page.status());
     if (is_first && page->changes().empty()) {
-      Fail(output, absl::NotFoundError(StrCat("no such key, from revision ", page->oldest_revision(), " on")));
+      Fail(output, absl::NotFoundError(StrCat("no such key in the history, which starts at revision ",
+                                              page->oldest_revision(), " after compaction")));
       return kNoSuchKey;
     }
     for (const v1::KeyValue& change : page->changes()) PrintChange(output, change);
@@ -233,7 +236,8 @@ int DeleteRange(Client& client, const Output& output, v1::DeleteRangeRequest req
     PrintJson(std::cout, object);
   } else {
     std::cout << "deleted " << CountText(deletion.deleted());
-    if (deletion.parts() > 1) std::cout << ", in " << deletion.parts() << " parts: too much for one revision";
+    if (deletion.parts() > 1)
+      std::cout << ", in " << deletion.parts() << " parts, because the range exceeds the limit of one revision";
     std::cout << '\n';
   }
   return kDone;

@@ -55,7 +55,7 @@ void PrintSnapshots(const std::vector<NodeAnswer>& answers) {
     if (!answer.status.ok() || !answer.status->has_snapshot()) continue;
     const v1::SnapshotProgress& snapshot = answer.status->snapshot();
     const uint64_t total = std::max(snapshot.total_bytes(), snapshot.received_bytes());
-    std::cout << NodeName(*answer.status) << " takes in the state of n" << snapshot.source();
+    std::cout << NodeName(*answer.status) << " is downloading a snapshot from n" << snapshot.source();
     if (total > 0) {
       std::cout << " at slot " << snapshot.slot() << ": " << 100 * snapshot.received_bytes() / total << " % of "
                 << Bytes(total);
@@ -96,15 +96,15 @@ void PrintSummary(const std::vector<NodeAnswer>& answers) {
     std::cout << NodeName(status) << " leads with ballot " << status.ballot_round() << '.' << status.ballot_node()
               << ", lease " << status.lease_state() << ", at revision " << status.revision() << '\n';
   }
-  if (leader != 0 && !has_answered) std::cout << 'n' << leader << " leads, and is none of these endpoints\n";
+  if (leader != 0 && !has_answered) std::cout << 'n' << leader << " is the leader, but is not in --endpoints\n";
   if (versions.empty()) return;
   for (const auto& [version, nodes] : versions) {
     std::cout << (version == versions.begin()->first ? "version " : " and ") << version;
     if (versions.size() > 1) std::cout << " (" << absl::StrJoin(nodes, ", ") << ')';
   }
   if (can_finish_upgrade) {
-    std::cout << "; what is new in it is used after `decree upgrade finish`, or when all have run it for "
-                 "`finish-upgrade-after`, by default a day; then there is no way back";
+    std::cout << "; its new features are enabled by `decree upgrade finish`, or automatically after "
+                 "--finish-upgrade-after (default: a day). A downgrade is impossible after that";
   }
   std::cout << '\n';
 }
@@ -136,7 +136,7 @@ void PrintTable(const std::vector<NodeAnswer>& answers) {
   PrintSummary(answers);
   PrintSnapshots(answers);
   PrintSlowWork(answers);
-  PrintProblems(Judge(answers));
+  PrintProblems(JudgeCluster(answers));
 }
 
 // ---- For programs ----
@@ -166,7 +166,7 @@ int ShowStatus(Client& client, const Output& output, std::optional<Duration> wat
     if (watch.has_value() && !output.json && isatty(STDOUT_FILENO) != 0) std::cout << "\033[H\033[2J";
     output.json ? PrintAsJson(answers) : PrintTable(answers);
     std::cout.flush();
-    if (!watch.has_value()) return ExitCodeOf(Judge(answers).grade);
+    if (!watch.has_value()) return ExitCodeOf(JudgeCluster(answers).verdict);
     // Nobody reads the output any more.
     if (!std::cout) return kDone;
     std::this_thread::sleep_for(*watch);

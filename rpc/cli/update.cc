@@ -40,7 +40,9 @@ int Update(Client& client, const Output& output, v1::CompareAndSwapRequest swap,
     const bool has_lost = response.ok() && !response->swapped();
     if (!has_lost) return PrintSwap(output, response);
     if (std::chrono::steady_clock::now() >= deadline) {
-      if (!output.json) std::cerr << "decree: other writes came first, " << conflicts << " times, until --timeout\n";
+      if (!output.json)
+        std::cerr << "decree: concurrent writes changed the key " << conflicts
+                  << " times, until --timeout; nothing was written\n";
       return PrintSwap(output, response);
     }
     std::this_thread::sleep_for(Backoff({.max = Milliseconds(200)}, conflicts, jitter));

@@ -13,7 +13,7 @@ namespace {
 
 using nlohmann::json;
 
-constexpr char kNotTold[] = "is not told, for the node had no room for the answer, or has the record no more\n";
+constexpr char kNotTold[] = "was omitted: the node's response buffer was full, or the record was unavailable\n";
 
 // Prints `fields` with the header, or else `text`; and the previous record.
 template <typename Response>
@@ -27,7 +27,7 @@ int PrintWritten(const Output& output, const Response& response, json fields, co
   }
   std::cout << text << '\n';
   if (response.has_previous()) std::cout << MakeLine(response.previous().key(), response.previous().value()) << '\n';
-  if (response.previous_omitted()) std::cerr << "decree: what the key held " << kNotTold;
+  if (response.previous_omitted()) std::cerr << "decree: the key's previous value " << kNotTold;
   return kDone;
 }
 
@@ -43,13 +43,13 @@ int PrintCompared(const Output& output, const Response& response, bool done, jso
     std::cout << text << '\n';
   } else if (response.has_current()) {
     const v1::KeyValue& current = response.current();
-    std::cerr << "decree: refused, the key is not as expected: version " << current.version() << ", mod revision "
+    std::cerr << "decree: rejected, the key is not as expected: version " << current.version() << ", mod revision "
               << current.mod_revision() << (isatty(STDOUT_FILENO) != 0 ? ", value:\n" : "\n");
     PrintValue(current.value());
   } else if (response.current_omitted()) {
-    std::cerr << "decree: refused, the key is not as expected; what it holds " << kNotTold;
+    std::cerr << "decree: rejected, the key is not as expected; its value " << kNotTold;
   } else {
-    std::cerr << "decree: refused, there is no such key\n";
+    std::cerr << "decree: rejected, there is no such key\n";
   }
   return done ? kDone : kRefused;
 }

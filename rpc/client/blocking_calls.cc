@@ -225,9 +225,10 @@ Result<v1::AppendResponse> Client::Append(v1::AppendRequest request, const CallO
 Result<v1::OutcomeResponse> Client::Settle(const CallStatus& failure, const CallOptions& options) {
   const v1::ErrorDetail detail = failure.detail();
   if (detail.session() != 0) return Outcome(detail.session(), detail.number(), /*settle=*/true, options);
-  return absl::InvalidArgumentError(failure.may_have_happened()
-                                        ? "the write had no session, so what became of it cannot be asked"
-                                        : "there is nothing to settle: this is no write that may have happened");
+  return absl::InvalidArgumentError(
+      failure.may_have_happened()
+          ? "the write had no session, so its outcome cannot be looked up"
+          : "there is nothing to settle: the status is not that of a write with an unknown outcome");
 }
 
 Result<v1::OutcomeResponse> Client::Outcome(uint64_t session, uint64_t number, bool settle,

@@ -10,6 +10,7 @@
 #include "rpc/client/core/client_core.h"
 #include "rpc/client/core/methods.h"
 #include "rpc/client/core/process_state.h"
+#include "rpc/common/host_port.h"
 #include "rpc/common/read_modes.h"
 
 namespace decree {
@@ -77,6 +78,7 @@ CallHandle StartAt(const std::shared_ptr<ClientCore>& core, size_t endpoint, Req
 Result<std::unique_ptr<Client>> Client::Create(ClientOptions options) {
   RETURN_IF_ERROR(options.Validate());
   if (rpc::IsGrpcInherited()) return rpc::ForkedError();
+  for (std::string& endpoint : options.endpoints) endpoint = rpc::EndpointAddress(endpoint);
   return std::unique_ptr<Client>(new Client(std::move(options)));
 }
 

@@ -17,10 +17,10 @@ void Consistency::Observe(const v1::ResponseHeader& header) {
 
 CallStatus Consistency::Observe(std::string_view token) {
   const std::optional<ReadToken> seen = ReadToken::Decode(token);
-  if (!seen.has_value()) return CallStatus(absl::InvalidArgumentError("the token is malformed"));
+  if (!seen.has_value()) return CallStatus(absl::InvalidArgumentError("the read token is malformed"));
   const std::lock_guard lock(mutex_);
   if (cluster_.value_or(seen->cluster) != seen->cluster) {
-    return CallStatus(absl::FailedPreconditionError("the token is of another cluster than those before it"));
+    return CallStatus(absl::FailedPreconditionError("the read token is from another cluster than the earlier ones"));
   }
   cluster_ = seen->cluster;
   revision_ = std::max(revision_, seen->revision);

@@ -21,13 +21,19 @@ Status WrongOption(const Parts&... parts) {
   return absl::InvalidArgumentError(StrCat(parts...));
 }
 
-Status CheckEndpoints(const std::vector<std::string>& endpoints) {
-  if (endpoints.empty()) return WrongOption("endpoints is empty; give HOST:PORT of one node at least");
+Status CheckEndpoints(const std::vector<std::string>& endpoints, bool uses_tls) {
+  if (endpoints.empty()) return WrongOption("endpoints is empty; give HOST:PORT of at least one node");
   std::set<std::string> seen;
   for (const std::string& endpoint : endpoints) {
-    const std::string problem = rpc::AddressProblem(endpoint);
+    if (endpoint.starts_with(uses_tls ? "http://" : "https://")) {
+      return WrongOption(
+          "endpoints: ", endpoint,
+          uses_tls ? " has no TLS, but cacert is set; write https://" : " needs TLS; set cacert to the cluster's CA");
+    }
+    const std::string address = rpc::EndpointAddress(endpoint);
+    const std::string problem = rpc::AddressProblem(address);
     if (!problem.empty()) return WrongOption("endpoints: ", problem);
-    if (!seen.insert(endpoint).second) return WrongOption("endpoints: ", endpoint, " is given twice");
+    if (!seen.insert(address).second) return WrongOption("endpoints: ", endpoint, " is given twice");
   }
   return OkStatus();
 }
@@ -50,7 +56,7 @@ Status CheckTokens(const char* name, double value) {
 
 Status CheckRead(const ReadOptions& read) {
   if (!v1::ReadMode_IsValid(read.mode)) {
-    return WrongOption("read.mode is ", static_cast<int>(read.mode), ", which is no mode of reading");
+    return WrongOption("read.mode is ", static_cast<int>(read.mode), ", which is not a read mode");
   }
   if (read.mode == v1::READ_MODE_BOUNDED && read.staleness_max < std::chrono::microseconds(1)) {
     return WrongOption("read.staleness_max must be a microsecond or more for bounded reads");
@@ -62,13 +68,14 @@ Status CheckRead(const ReadOptions& read) {
     const bool lacks_token = read.mode == v1::READ_MODE_AT_LEAST && !read.monotonic;
     return lacks_token ? WrongOption("read.at_least is empty; at-least reads need a token") : OkStatus();
   }
-  if (read.mode == v1::READ_MODE_STALE) return WrongOption("read.at_least is not for stale reads; read at-least");
+  if (read.mode == v1::READ_MODE_STALE)
+    return WrongOption("read.at_least cannot be used with stale reads; use the mode at-least");
   if (rpc::ReadToken::Decode(read.at_least).has_value()) return OkStatus();
-  return WrongOption("read.at_least is malformed; pass the token of an answer's header as it is");
+  return WrongOption("read.at_least is malformed; pass the token of a response header unchanged");
 }
 
 Status CheckOptions(const ClientOptions& options) {
-  RETURN_IF_ERROR(CheckEndpoints(options.endpoints));
+  RETURN_IF_ERROR(CheckEndpoints(options.endpoints, !options.tls.cacert.empty()));
   RETURN_IF_ERROR(rpc::CheckTlsFiles(options.tls));
   if (options.user.empty() != options.password.empty()) return WrongOption("user and password must be given together");
   RETURN_IF_ERROR(CheckPositive("timeout", options.timeout));
@@ -76,7 +83,7 @@ Status CheckOptions(const ClientOptions& options) {
   RETURN_IF_ERROR(CheckUpToAnHour("outcome_time", options.outcome_time));
   RETURN_IF_ERROR(CheckRead(options.read));
   if (options.prefer.has_value() && (options.prefer < Prefer::kLeader || options.prefer > Prefer::kSpread)) {
-    return WrongOption("prefer is ", static_cast<int>(*options.prefer), ", which is none of its values");
+    return WrongOption("prefer is ", static_cast<int>(*options.prefer), ", which is not a valid value");
   }
   RETURN_IF_ERROR(CheckUpToAnHour("hedge_after", options.hedge_after));
   if (options.pending_bytes_max == 0) return WrongOption("pending_bytes_max must be above 0");

@@ -23,7 +23,7 @@ add_library(decree::x509 ALIAS decree_x509)
 target_link_libraries(decree_x509 PUBLIC decree::rpc_base PRIVATE decree::host_port absl::time OpenSSL::SSL)
 target_compile_options(decree_x509 PRIVATE ${decree_cold_code})
 
-add_library(decree_status_json STATIC status_json.cc)
+add_library(decree_status_json STATIC cluster_health.cc status_json.cc)
 add_library(decree::status_json ALIAS decree_status_json)
 target_link_libraries(decree_status_json PUBLIC decree::paxos_base decree_proto nlohmann_json::nlohmann_json)
 target_compile_options(decree_status_json PRIVATE ${decree_cold_code})

@@ -85,7 +85,7 @@ void CutVerdict(std::string& text, v1::ErrorDetail& detail) {
   }
   // Nodes before version 0.9.0 use exactly these verdicts, and neither set the length nor update it when they forward.
   using Texts = std::initializer_list<std::string_view>;
-  for (const std::string_view verdict : Texts{kNotCarriedOut, kMayHappen, kStaleWouldBe, kNotServed}) {
+  for (const std::string_view verdict : Texts{kNotCarriedOut, kMayHappen, ", a stale read would be", kNotServed}) {
     if (text.ends_with(verdict)) text.resize(text.size() - verdict.size());
   }
 }

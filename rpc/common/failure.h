@@ -42,14 +42,14 @@ inline Failure WithReason(Failure failure, v1::ErrorDetail::Reason reason) {
 // What `ErrorDetail.transient` says, which nodes before version 0.7.0 do not set.
 bool IsTransient(absl::StatusCode code, const v1::ErrorDetail& detail);
 
-// How the error text of a failed write ends, for either outcome.
+// How the error text of a failed write ends, for either outcome. Clients of version 0.8.0 match these exact texts.
 inline constexpr char kNotCarriedOut[] = "; the write was not carried out";
 inline constexpr char kMayHappen[] = "; the write may have been carried out, or may yet be";
 // How the error text of a failed read ends, and what may follow.
 inline constexpr char kNotServed[] = "; the read was not served";
-inline constexpr char kStaleWouldBe[] = ", a stale read would be";
+inline constexpr char kStaleWouldBe[] = ", but a stale read (--read stale) would succeed";
 // The error text where there is no room for the answer; see `Budget`.
-inline constexpr char kNoRoomForAnswer[] = "answers that clients have not taken yet leave no room for this one";
+inline constexpr char kNoRoomForAnswer[] = "the response buffer is full: clients are not reading their responses";
 // Removes the verdict from the text of the error with this detail.
 void CutVerdict(std::string& text, v1::ErrorDetail& detail);
 

@@ -29,17 +29,17 @@ std::optional<std::string> CanonicalIp(int family, std::string_view text) {
 std::string HostProblem(const std::string& host) {
   constexpr size_t kNameBytesMax = 253;  // RFC 1035
   if (host.size() > kNameBytesMax)
-    return StrCat("a name of a host has ", kNameBytesMax, " bytes at most, not ", host.size());
+    return StrCat("a host name may have at most ", kNameBytesMax, " bytes, not ", host.size());
   if (host.find(':') != std::string::npos) {
-    return CanonicalIp(AF_INET6, host).has_value() ? "" : StrCat("\"", host, "\" is no IPv6 address");
+    return CanonicalIp(AF_INET6, host).has_value() ? "" : StrCat("\"", host, "\" is not an IPv6 address");
   }
   if (host.find_first_not_of("0123456789.") == std::string::npos) {
-    return CanonicalIp(AF_INET, host).has_value() ? "" : StrCat("\"", host, "\" is no IP address");
+    return CanonicalIp(AF_INET, host).has_value() ? "" : StrCat("\"", host, "\" is not an IP address");
   }
   const auto is_odd = [](unsigned char c) { return !absl::ascii_isalnum(c) && c != '-' && c != '.' && c != '_'; };
   const auto odd = std::find_if(host.begin(), host.end(), is_odd);
   return odd == host.end() ? ""
-                           : StrCat("\"", host, "\" is no name of a host: it has a ", std::string(1, *odd), " in it");
+                           : StrCat("\"", host, "\" is not a host name: it has a ", std::string(1, *odd), " in it");
 }
 
 }  // namespace
@@ -63,30 +63,37 @@ std::optional<HostPort> ParseHostPort(std::string_view text) {
 
 std::string AddressProblem(std::string_view text) {
   const bool has_space = std::any_of(text.begin(), text.end(), [](unsigned char c) { return c <= ' ' || c == 0x7f; });
-  if (has_space)
-    return StrCat("\"", std::string(text), "\" has a space in it; several addresses are separated by commas");
+  if (has_space) return StrCat("\"", std::string(text), "\" has a space in it; separate addresses with commas");
   if (text.find(';') != std::string_view::npos) {
-    return StrCat("\"", std::string(text), "\" has a semicolon in it; several addresses are separated by commas");
+    return StrCat("\"", std::string(text), "\" has a semicolon in it; separate addresses with commas");
   }
   const std::optional<HostPort> address = ParseHostPort(text);
   if (address.has_value() && !address->host.empty() && address->port != 0) {
     const bool is_name_in_brackets = text.starts_with('[') && address->host.find(':') == std::string::npos;
-    return is_name_in_brackets ? StrCat("\"", address->host, "\" is no IPv6 address, and only those stand in brackets")
+    return is_name_in_brackets ? StrCat("\"", address->host, "\" is not an IPv6 address; leave out the brackets")
                                : HostProblem(address->host);
   }
   const size_t colon = text.rfind(':');
   const std::string host(text.substr(0, colon));
   const std::string quoted = '"' + std::string(text) + '"';
   if (const size_t scheme = text.find("://"); scheme != std::string_view::npos) {
-    return StrCat(quoted, ": leave out ", std::string(text.substr(0, scheme + 3)), "; an address is HOST:PORT");
+    return StrCat(quoted, ": leave out ", std::string(text.substr(0, scheme + 3)), "; write HOST:PORT");
   }
   if (text.find(',') != std::string_view::npos) return StrCat(quoted, " is a list; give each address by itself");
-  if (colon == std::string_view::npos) return StrCat(quoted, " has no port; an address is HOST:PORT");
-  if (host.empty() || host == "[]") return StrCat(quoted, " has no host; an address is HOST:PORT");
+  if (colon == std::string_view::npos) return StrCat(quoted, " has no port; write HOST:PORT");
+  if (host.empty() || host == "[]") return StrCat(quoted, " has no host; write HOST:PORT");
   if (!host.starts_with('[') && host.find(':') != std::string::npos) {
-    return StrCat(quoted, ": an IPv6 address stands in brackets; write [", host, "]", std::string(text.substr(colon)));
+    return StrCat(quoted, ": an IPv6 address needs brackets; write [", host, "]", std::string(text.substr(colon)));
   }
-  return StrCat(quoted, " is no address; it is HOST:PORT, with a port from 1 to 65535");
+  return StrCat(quoted, " is not an address; write HOST:PORT, with a port from 1 to 65535");
+}
+
+std::string EndpointAddress(std::string_view endpoint) {
+  if (endpoint.starts_with("http://") || endpoint.starts_with("https://")) {
+    endpoint.remove_prefix(endpoint.find("//") + 2);
+    if (endpoint.ends_with('/')) endpoint.remove_suffix(1);
+  }
+  return std::string(endpoint);
 }
 
 bool HasHostName(std::string_view text) {
@@ -105,8 +112,8 @@ std::string MemberAddressProblem(std::string_view text) {
   const std::string canonical = CanonicalAddress(text);
   if (!canonical.starts_with("0.0.0.0:") && !canonical.starts_with("[::]:")) return {};
   return StrCat(std::string(text),
-                " is where a node may listen, and not where others reach it; give its own address, and to `decreed "
-                "serve` --listen-peer and --listen-client");
+                " is a wildcard address, which other hosts cannot connect to; give the node's own address. To listen "
+                "on all interfaces, use `decreed serve` with --listen-peer and --listen-client");
 }
 
 }  // namespace decree::rpc

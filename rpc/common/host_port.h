@@ -20,6 +20,9 @@ std::optional<HostPort> ParseHostPort(std::string_view text);
 // Why nobody can call this address, and how to write it; empty if it names a host and a port.
 std::string AddressProblem(std::string_view text);
 
+// The HOST:PORT of a client's endpoint, which may also be written as an http:// or https:// URL.
+std::string EndpointAddress(std::string_view endpoint);
+
 // Whether the host is a name that must be resolved, and not an IP address.
 bool HasHostName(std::string_view text);
 

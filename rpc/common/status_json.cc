@@ -38,6 +38,21 @@ json ProblemsToJson(const google::protobuf::RepeatedPtrField<v1::Problem>& probl
   return list;
 }
 
+json FindingsToJson(const ClusterHealth& health) {
+  json list = json::array();
+  for (const auto* findings : {&health.problems, &health.warnings}) {
+    for (const auto& [problem, reporters] : *findings) {
+      list.push_back({{"severity", findings == &health.problems ? "problem" : "warning"},
+                      {"code", v1::Problem::Code_Name(problem.code())},
+                      {"text", problem.text()},
+                      {"lasting_ms", problem.lasting_ms()},
+                      {"peer", problem.peer()},
+                      {"reported_by", reporters}});
+    }
+  }
+  return list;
+}
+
 json StatusToJson(const v1::NodeStatusResponse& status, uint64_t newest_chosen) {
   json members = json::array();
   for (const v1::Member& member : status.members()) {

@@ -218,7 +218,7 @@ void Budget::CancelTheIdle() {
     const std::string who = holder->cancel_();
     LOG_EVERY_T(WARNING, 1) << who << " has " << limits_.fault << ", " << old << " bytes, for "
                             << std::chrono::duration_cast<std::chrono::seconds>(limits_.patience).count()
-                            << " s while others waited for room, and is cut off";
+                            << " s while other clients waited for buffer space, and is disconnected";
   }
   ServeSoon();
 }

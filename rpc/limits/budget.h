@@ -48,7 +48,7 @@ class Budget {
     Duration turn_time = Milliseconds(5);
     Duration patience = Seconds(10);
     // What a cancelled holder has done, for the log.
-    const char* fault = "not taken answers";
+    const char* fault = "not read its responses";
   };
   // A client may fill less of the room with large messages than with small ones, so that these need not wait behind
   // them: most requests of a coordination service are small.

@@ -54,7 +54,7 @@ EventLoop::~EventLoop() {
   void* tag = nullptr;
   bool ok = false;
   while (no_events_.Next(&tag, &ok)) continue;
-  while (queue_->Next(&tag, &ok)) LOG(FATAL) << "an event that nobody waits for";
+  while (queue_->Next(&tag, &ok)) LOG(FATAL) << "an unexpected completion queue event";
 }
 
 void EventLoop::PollOnThread(const char* name) {

@@ -64,6 +64,7 @@ std::string RenderClusterStatus(const NodeSnapshot& own, PeerReports::Reports re
     newest_chosen = std::max(newest_chosen, report->status().chosen_index());
   }
   json members = json::array();
+  std::vector<NodeAnswer> answers;
   for (const v1::Member& member : own.status.members()) {
     const auto found = reports.find(member.id());
     if (found == reports.end()) continue;  // It has joined since the others were asked.
@@ -77,16 +78,22 @@ std::string RenderClusterStatus(const NodeSnapshot& own, PeerReports::Reports re
       entry["refuses_writes"] = report->status().refuses_writes();
       // The reports are of different moments, so comparing them would show a lag where there is none.
       const bool is_current = report->readiness() == "ready";
+      answers.push_back({.endpoint = member.client_address(), .status = report->status(), .is_caught_up = is_current});
       entry["status"] = StatusToJson(report->status(), is_current ? report->status().chosen_index() : newest_chosen);
     } else {
       entry["state"] = absl::IsUnimplemented(report.status()) ? "unknown" : "unreachable";
       entry["error"] = std::string(report.status().message());
+      if (!absl::IsUnimplemented(report.status()))
+        answers.push_back({.endpoint = member.client_address(), .status = report.status()});
     }
     members.push_back(std::move(entry));
   }
   google::protobuf::RepeatedPtrField<v1::Problem> warnings;
   if (const auto skew = FindVersionSkew(statuses)) *warnings.Add() = *skew;
+  const ClusterHealth health = JudgeCluster(answers);
   const json all{{"cluster", own.status.cluster()},
+                 {"verdict", NameOf(health.verdict)},
+                 {"findings", FindingsToJson(health)},
                  {"node", own.status.node()},
                  {"members", members},
                  {"warnings", ProblemsToJson(warnings)},

@@ -24,7 +24,7 @@ constexpr Duration kPauseBetweenRounds = Milliseconds(250);
 struct ReportCall {
   StatusOr<v1::PeerReport> Result(const v1::NodeStatusResponse& own) {
     if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) {
-      return absl::UnimplementedError("the node runs a version before 0.9.0, which does not report its status here");
+      return absl::UnimplementedError("the node runs an older version, which does not report its status here");
     }
     if (!status.ok()) return absl::UnavailableError(Printable(ReasonOf(status), kTextBytesMax));
     if (report.status().node() != node || report.status().cluster() != own.cluster()) {

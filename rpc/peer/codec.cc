@@ -257,20 +257,20 @@ class Decoder {
   Ballot TakeBallotOrNone(const v1::Ballot& wire, const char* field) {
     const Ballot ballot{.round = wire.round(), .node = NodeId(wire.node())};
     if (ballot.round > paxos::kRoundMax) Fail(field, "the round is too high");
-    if ((ballot.round == 0) != (ballot.node == paxos::kNoNode)) Fail(field, "only half of it is 0");
+    if ((ballot.round == 0) != (ballot.node == paxos::kNoNode)) Fail(field, "only one of round and node is 0");
     return ballot;
   }
   // Reads the remaining time of a lease.
   Duration TakeLease(uint64_t nanoseconds, const char* field) {
     if (nanoseconds > kLeaseLeftMaxNs) {
-      Fail(field, "it is too long");
+      Fail(field, "the value is too long");
       return Duration::zero();
     }
     return Duration(static_cast<int64_t>(nanoseconds));
   }
   Ballot TakeBallot(const v1::Ballot& wire, const char* field) {
     const Ballot ballot = TakeBallotOrNone(wire, field);
-    if (ballot.IsNone()) Fail(field, "it is none");
+    if (ballot.IsNone()) Fail(field, "the value is missing");
     return ballot;
   }
   Slot TakeSlotOrNone(uint64_t slot, const char* field) {
@@ -278,7 +278,7 @@ class Decoder {
     return Slot(slot);
   }
   Slot TakeSlot(uint64_t slot, const char* field) {
-    if (slot == 0) Fail(field, "it is none");
+    if (slot == 0) Fail(field, "the value is missing");
     return TakeSlotOrNone(slot, field);
   }
   // Reads a slot of an ascending list, which rules out duplicates.
@@ -305,7 +305,7 @@ class Decoder {
     auto entry = std::make_shared<Entry>();
     entry->kind = static_cast<EntryKind>(wire.kind());
     entry->proposer = TakeBallot(wire.proposer(), "entry.proposer");
-    if (wire.log_time() > paxos::kLogTimeMax.value()) Fail("entry.log_time", "it is too high");
+    if (wire.log_time() > paxos::kLogTimeMax.value()) Fail("entry.log_time", "the value is too high");
     entry->log_time = paxos::LogTime(wire.log_time());
     entry->payload = std::move(*wire.mutable_payload());
     return entry;
@@ -366,11 +366,11 @@ class Decoder {
 
 paxos::Introduction Take(v1::Introduction& wire, Decoder& decoder) {
   paxos::Introduction introduction{.known = {}, .has_begun = wire.has_begun()};
-  if (wire.known_size() > kKnownMax) decoder.Fail("known", "it is too long");
+  if (wire.known_size() > kKnownMax) decoder.Fail("known", "the list is too long");
   for (const auto& known : wire.known()) {
     if (known.node() == 0 || known.incarnation() == 0) decoder.Fail("known", "one is 0");
     const auto added = introduction.known.emplace(NodeId(known.node()), paxos::Incarnation(known.incarnation()));
-    if (!added.second) decoder.Fail("known", "a node stands there twice");
+    if (!added.second) decoder.Fail("known", "a node is listed twice");
   }
   return introduction;
 }
@@ -396,9 +396,9 @@ paxos::EntryPart Take(v1::EntryPart& wire, Decoder& decoder) {
                         .first_byte = wire.first_byte(),
                         .payload_bytes = decoder.TakeBytes(wire.payload_bytes(), kEntryBytesMax, "part.payload_bytes")};
   const uint64_t size = part.piece->payload.size();
-  if (size == 0) decoder.Fail("part.piece", "it is empty");
+  if (size == 0) decoder.Fail("part.piece", "the value is empty");
   if (size > part.payload_bytes || part.first_byte > part.payload_bytes - size) {
-    decoder.Fail("part.first_byte", "it ends beyond the payload");
+    decoder.Fail("part.first_byte", "the part ends beyond the payload");
   }
   return part;
 }
@@ -428,7 +428,7 @@ paxos::Promise Take(v1::Promise& wire, Decoder& decoder) {
                          .chosen_index = decoder.TakeSlotOrNone(wire.chosen_index(), "chosen_index"),
                          .votes = decoder.TakeVotes(*wire.mutable_votes())};
   if (wire.has_part()) promise.part = Take(*wire.mutable_part(), decoder);
-  if (promise.last_slot < promise.position.slot) decoder.Fail("last_slot", "it is below first_slot");
+  if (promise.last_slot < promise.position.slot) decoder.Fail("last_slot", "the value is below first_slot");
   if (!promise.votes.empty() &&
       (promise.votes.front().slot < promise.position.slot || promise.votes.back().slot > promise.last_slot)) {
     decoder.Fail("votes", "one is outside of the page");
@@ -506,8 +506,8 @@ paxos::Fetch Take(v1::Fetch& wire, Decoder& decoder) {
                            .last_slot = decoder.TakeSlot(wire.last_slot(), "last_slot"),
                            .received = decoder.TakeBytes(wire.received(), kStreamBytesMax, "received"),
                            .credit = decoder.TakeBytes(wire.credit(), kStreamBytesMax, "credit")};
-  if (fetch.last_slot < fetch.position.slot) decoder.Fail("last_slot", "it is below first_slot");
-  if (fetch.credit < fetch.received) decoder.Fail("credit", "it is below what was received");
+  if (fetch.last_slot < fetch.position.slot) decoder.Fail("last_slot", "the value is below first_slot");
+  if (fetch.credit < fetch.received) decoder.Fail("credit", "the value is below the amount received");
   return fetch;
 }
 
@@ -521,7 +521,7 @@ paxos::FetchAnswer Take(v1::FetchAnswer& wire, Decoder& decoder) {
                             .part = {}};
   if (wire.has_part()) answer.part = Take(*wire.mutable_part(), decoder);
   if (!answer.entries.empty() && answer.part.has_value()) {
-    decoder.Fail("part", "there are entries beside it");
+    decoder.Fail("part", "the field is set together with entries");
   }
   return answer;
 }
@@ -560,7 +560,7 @@ paxos::StateReport Take(v1::StateReport& wire, Decoder& decoder) {
   }
   for (const v1::StateDigest& state : wire.states()) {
     const Slot slot = decoder.TakeSlotOrNone(state.slot(), "states");
-    if (!report.states.empty() && slot <= report.states.back().slot) decoder.Fail("states", "they do not ascend");
+    if (!report.states.empty() && slot <= report.states.back().slot) decoder.Fail("states", "the slots do not ascend");
     report.states.push_back({.slot = slot, .digest = state.digest()});
   }
   if (wire.ages_size() > kKnownMax) {
@@ -568,7 +568,7 @@ paxos::StateReport Take(v1::StateReport& wire, Decoder& decoder) {
     return report;
   }
   for (const v1::DirectoryAge& age : wire.ages()) {
-    if (age.node() == 0 || age.starts() == 0) decoder.Fail("ages", "one is of no node, or of one that never started");
+    if (age.node() == 0 || age.starts() == 0) decoder.Fail("ages", "an entry has no node, or a start count of 0");
     report.ages[paxos::NodeId(age.node())] = {.starts = age.starts(),
                                               .life = paxos::Life(age.life()),
                                               .promised = decoder.TakeBallotOrNone(age.promised(), "ages"),
@@ -579,7 +579,7 @@ paxos::StateReport Take(v1::StateReport& wire, Decoder& decoder) {
     // A later version may know more kinds.
     if (alarm.kind() == 0 || alarm.kind() > static_cast<uint32_t>(paxos::kLastAlarmKind)) continue;
     if (alarm.node() == 0 || alarm.changes() == 0 || alarm.changes() > kAlarmChangesMax) {
-      decoder.Fail("alarms", "one is of no node, or was raised impossibly often");
+      decoder.Fail("alarms", "an entry has no node, or an impossible count");
     }
     report.alarms[{.node = paxos::NodeId(alarm.node()), .kind = static_cast<paxos::AlarmKind>(alarm.kind())}] = {
         .changes = alarm.changes(), .slot = decoder.TakeSlotOrNone(alarm.slot(), "alarms")};
@@ -588,7 +588,7 @@ paxos::StateReport Take(v1::StateReport& wire, Decoder& decoder) {
 }
 
 std::string TakePositionInState(std::string& wire, const char* field, Decoder& decoder) {
-  if (wire.size() > kStatePositionMax) decoder.Fail(field, "it is too long");
+  if (wire.size() > kStatePositionMax) decoder.Fail(field, "the value is too long");
   return std::move(wire);
 }
 
@@ -652,7 +652,7 @@ Message TakeMessage(v1::PeerMessage& wire, Decoder& decoder) {
     case v1::PeerMessage::MESSAGE_NOT_SET:
       break;
   }
-  decoder.Fail("message", "there is none that this version knows");
+  decoder.Fail("message", "the type is missing, or unknown to this version");
   return paxos::Waiver{};
 }
 

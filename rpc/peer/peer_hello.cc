@@ -58,8 +58,8 @@ Status CheckHello(const v1::PeerHello& hello, const PeerIdentity& own, const pax
   if (hello.cluster() != own.cluster) {
     return Mismatch("n", hello.from(), " belongs to cluster \"", Printable(hello.cluster(), kNameBytesMax), "\", n",
                     self, " to \"", own.cluster,
-                    "\"; if it should be one cluster, format the one with the wrong name "
-                    "anew, otherwise check the members' peer addresses");
+                    "\"; if they should be one cluster, reformat the one with the wrong name, otherwise check the "
+                    "members' peer addresses");
   }
   if (hello.to() != self) {
     return Mismatch("n", hello.from(), " meant to reach n", hello.to(), " and has reached n", self,
@@ -67,32 +67,31 @@ Status CheckHello(const v1::PeerHello& hello, const PeerIdentity& own, const pax
   }
   if (hello.founding() != own.founding) {
     return Mismatch("n", hello.from(), " and n", self,
-                    " were formatted with different members, addresses, quorums or lease, by different versions, "
-                    "or restored from different backups or with another --revision-min; format the wrong one anew with "
-                    "the same as the others, or, if "
-                    "it has lost its disk, let it join instead (`decreed join --replace`)");
+                    " were formatted with different members, addresses, quorums or leader lease, by different "
+                    "versions, or restored from different backups or with another --revision-min; reformat the wrong "
+                    "one with the others' options or, if it has lost its disk, run `decreed join --replace`");
   }
   const bool is_possible = hello.from() != 0 && hello.from() < configuration.NextId().value() + kUnheardOfMax;
   if (!is_possible || hello.from() == self) {
-    return Mismatch("n", hello.from(), " is no peer of n", self);
+    return Mismatch("n", hello.from(), " is not a peer of n", self);
   }
   if (hello.kind() < v1::STREAM_KIND_CONTROL || hello.kind() > v1::STREAM_KIND_FORWARD) {
     return Mismatch("n", hello.from(), " opens a stream of kind ", static_cast<int>(hello.kind()), ", unknown to n",
                     self);
   }
   if (hello.incarnation() == 0 || hello.life() == 0) {
-    return Mismatch("n", hello.from(), " names no incarnation or no life");
+    return Mismatch("n", hello.from(), " sent a handshake without the ids of its data directory and process");
   }
   if (const std::string problem = AddressProblem(hello.address()); !hello.address().empty() && !problem.empty()) {
-    return Mismatch("n", hello.from(), " names no address at which it could be reached: ", problem);
+    return Mismatch("n", hello.from(), " sent a handshake without a usable peer address: ", problem);
   }
   const paxos::Member* const member = configuration.Find(paxos::NodeId(hello.from()));
   if (member != nullptr && !member->incarnation.IsZero() && member->incarnation.value() != hello.incarnation()) {
-    return Mismatch("n", hello.from(), " is not the n", hello.from(), " that n", self,
-                    " knows: it was formatted anew, or two nodes run under one id. A node that was "
-                    "formatted anew has forgotten what it promised, and may not come back under its old "
-                    "id: stop the wrong one, and let it join as a new one, with `decreed join --replace n",
-                    hello.from(), "`");
+    return Mismatch(
+        "n", hello.from(), " is not the n", hello.from(), " that n", self,
+        " knows: it was reformatted, or two nodes run under one id. A reformatted node has lost its promises, and must "
+        "not reuse its id: stop the wrong one, and add it as a new member with `decreed join --replace n",
+        hello.from(), "`");
   }
   // Last, for it ends the caller, and another version helps only where all else is right. The first versions did not
   // say.

@@ -142,7 +142,7 @@ void PeerLink::OnHello() {
   const v1::PeerHello& hello = reply_.hello();
   const Status fits = hello.from() == ends_.peer.value()
                           ? CheckHello(hello, ends_.own, replica_->configuration())
-                          : absl::FailedPreconditionError(StrCat("n", hello.from(), " answers at the address of n",
+                          : absl::FailedPreconditionError(StrCat("n", hello.from(), " responds at the address of n",
                                                                  ends_.peer.value(), ", ", address_));
   if (!fits.ok()) {
     fault_ = grpc::Status(grpc::StatusCode::FAILED_PRECONDITION, std::string(fits.message()));
@@ -192,7 +192,7 @@ void PeerLink::OnWritten(bool ok) {
 
 void PeerLink::OnTooSlow() {
   fault_ = grpc::Status(grpc::StatusCode::DEADLINE_EXCEEDED,
-                        state_ == State::kOpen ? "a write took too long" : "no greeting came in time");
+                        state_ == State::kOpen ? "a write timed out" : "the handshake timed out");
   context_->TryCancel();
 }
 
@@ -235,7 +235,7 @@ void PeerLink::OnFinished(bool) {
 }
 
 void PeerLink::LogEnd(const grpc::Status& status) {
-  const std::string why = status.error_message().empty() ? "the peer has closed it"
+  const std::string why = status.error_message().empty() ? "the peer closed the connection"
                                                          : Printable(ReasonOf(status), kTextBytesMax) +
                                                                LinkAdvice(status, options_.credentials != nullptr);
   const bool warns = !MayPass(status) || loop_.Now() - lost_at_ >= options_.warn_after;
@@ -246,7 +246,7 @@ void PeerLink::LogEnd(const grpc::Status& status) {
   has_warned_ = has_warned_ || warns;
   if (!is_logged_) return;
   LOG_AT_LEVEL(warns ? google::GLOG_WARNING : google::GLOG_INFO)
-      << name_ << ": no stream to " << address_ << ": " << why;
+      << name_ << ": no connection to " << address_ << ": " << why;
 }
 
 std::string PeerLink::Problem() const {

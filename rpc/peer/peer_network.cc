@@ -55,7 +55,9 @@ void PeerNetwork::Close() {
 }
 
 void PeerNetwork::ReportProblems(NodeProblems& problems) const {
-  AddProblems(v1::Problem::CODE_PEER_UNREACHABLE, outgoing_.Problems(), problems);
+  for (const auto& [peer, text] : outgoing_.Problems()) {
+    problems.push_back({v1::Problem::CODE_PEER_UNREACHABLE, text, peer.value()});
+  }
   AddProblems(v1::Problem::CODE_PEER_REJECTED, incoming_.Problems(), problems);
 }
 

@@ -70,7 +70,8 @@ class PeerService::Incoming final : public Stream<v1::PeerFrame, v1::PeerReply>,
     if (status.ok()) return owner_.ReadBehind(*this, bytes);
     const std::string problem = Printable(std::string(status.message()), kTextBytesMax);
     LOG_IF(WARNING, owner_.problems_.Note(problem, owner_.loop_.Now()))
-        << 'n' << owner_.own_.self.node << " ends a stream of " << wire().connection()->address() << ": " << problem;
+        << 'n' << owner_.own_.self.node << " closed a peer stream from " << wire().connection()->address() << ": "
+        << problem;
     if (!absl::IsPermissionDenied(status)) return End(ToGrpc(status));
     const paxos::NodeId caller = from_ != paxos::kNoNode ? from_ : paxos::NodeId(frame_.hello().from());
     End(MakeRefusal(owner_.own_, caller, paxos::Life(life_), {rejected_for_, std::string(status.message())}));
@@ -83,16 +84,17 @@ class PeerService::Incoming final : public Stream<v1::PeerFrame, v1::PeerReply>,
 
   Status TakeFrame() {
     if (from_ == paxos::kNoNode && wire().received_bytes() > kHelloBytesMax) {
-      return absl::InvalidArgumentError("the first frame is too large for a greeting");
+      return absl::InvalidArgumentError("the first frame is too large for a handshake");
     }
-    if (!wire().TakeMessage(frame_)) return absl::InvalidArgumentError("what was sent is no decree.v1.PeerFrame");
+    if (!wire().TakeMessage(frame_))
+      return absl::InvalidArgumentError("the message is not a valid decree.v1.PeerFrame");
     if (from_ == paxos::kNoNode) return TakeHello();
     return kind_ == v1::STREAM_KIND_FORWARD ? TakeForwards() : TakeBatch();
   }
 
   Status TakeHello() {
     hello_timer_.Cancel();
-    if (!frame_.has_hello()) return absl::InvalidArgumentError("the first frame is no greeting");
+    if (!frame_.has_hello()) return absl::InvalidArgumentError("the first frame is not a handshake");
     const v1::PeerHello& hello = frame_.hello();
     life_ = hello.life();
     RETURN_IF_ERROR(owner_.Authenticate(hello, wire().CallerCertificate()));
@@ -116,7 +118,7 @@ class PeerService::Incoming final : public Stream<v1::PeerFrame, v1::PeerReply>,
     if (!frame_.has_batch()) return absl::InvalidArgumentError("a frame holds no batch");
     for (v1::PeerMessage& wire : *frame_.mutable_batch()->mutable_messages()) {
       if (wire.from_life() != life_) {
-        return absl::InvalidArgumentError("a message is from another life than the greeting");
+        return absl::InvalidArgumentError("a message has another process id than the handshake");
       }
       ASSIGN_OR_RETURN(paxos::Envelope envelope, FromWire(wire));
       envelope.from = from_;
@@ -198,8 +200,8 @@ Status PeerService::LetIn(const v1::PeerHello& hello) {
   if (replica_->configuration().Find(from) != nullptr || IsCalling(from) || Callers().size() < kNodesMax) {
     return OkStatus();
   }
-  return absl::ResourceExhaustedError(
-      StrCat("n", hello.from(), " is no member that n", own_.self.node.value(), " knows, and too many others call"));
+  return absl::ResourceExhaustedError(StrCat("n", hello.from(), " is not a member known to n", own_.self.node.value(),
+                                             ", and too many unknown nodes are already connected"));
 }
 
 bool PeerService::IsCalling(paxos::NodeId node) const {

@@ -89,12 +89,12 @@ std::optional<paxos::Rejection> PeerTransport::Refusal() const {
   return {};
 }
 
-std::vector<std::string> PeerTransport::Problems() const {
-  std::vector<std::string> problems;
+std::vector<std::pair<paxos::NodeId, std::string>> PeerTransport::Problems() const {
+  std::vector<std::pair<paxos::NodeId, std::string>> problems;
   for (const paxos::NodeId id : members_) {
     std::string problem = control_.Find(id)->Problem();
     if (problem.empty()) problem = bulk_.Find(id)->Problem();
-    if (!problem.empty()) problems.push_back(std::move(problem));
+    if (!problem.empty()) problems.emplace_back(id, std::move(problem));
   }
   return problems;
 }

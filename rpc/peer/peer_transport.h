@@ -37,7 +37,7 @@ class PeerTransport final : public paxos::Transport {
   // Why a member will never hear this process again; nothing if all may.
   std::optional<paxos::Rejection> Refusal() const;
   // The members that cannot be reached, and why.
-  std::vector<std::string> Problems() const;
+  std::vector<std::pair<paxos::NodeId, std::string>> Problems() const;
 
  private:
   // The last Accept and its bytes; the next message is often the same one for another peer.

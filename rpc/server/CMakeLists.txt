@@ -12,6 +12,7 @@ add_library(decree_rpc STATIC
   bootstrap.cc
   client_services.cc
   decreed.cc
+  dev_node.cc
   http_ports.cc
   node_monitor.cc
   ports.cc

@@ -201,12 +201,12 @@ Status Rejoin(ServerOptions server, const Plan& plan, const v1::NodeStatusRespon
   if (!is_allowed) {
     return absl::FailedPreconditionError(StrCat(
         server.data,
-        " is empty, but the cluster has begun and --rejoin is off. Attach this node's volume, or run: decreed join "
-        "--data ",
+        " is empty, but the cluster already exists and --rejoin is off. Attach this node's volume, or run: decreed "
+        "join --data ",
         server.data, " --endpoints ", absl::StrJoin(plan.others, ","), " --peer-address ", join.peer_address,
         " --client-address ", join.client_address, join.replaces != 0 ? StrCat(" --replace n", join.replaces) : ""));
   }
-  LOG(WARNING) << "the data directory is empty and the cluster has begun; joining under a new id: replaces="
+  LOG(WARNING) << "the data directory is empty and the cluster already exists; joining under a new id: replaces="
                << (join.replaces != 0 ? StrCat("n", join.replaces) : "none");
   const std::string interrupted = StrCat(server.data, "/", kJoiningFile);
   if (files.Exists(interrupted)) RETURN_IF_ERROR(files.Remove(interrupted));

@@ -1,7 +1,10 @@
 #include "rpc/server/decreed.h"
 
 #include <sys/stat.h>
+#include <unistd.h>
 
+#include <atomic>
+#include <csignal>
 #include <functional>
 #include <iostream>
 #include <memory>
@@ -14,6 +17,7 @@
 #include "rpc/common/grpc_process.h"
 #include "rpc/common/options/arguments.h"
 #include "rpc/server/bootstrap.h"
+#include "rpc/server/dev_node.h"
 #include "rpc/server/directory/data_directory.h"
 #include "rpc/server/directory/directory_backup.h"
 #include "rpc/server/directory/join.h"
@@ -58,8 +62,8 @@ int Init(const CommandLine& line) {
   std::cout << "Formatted " << line.server.data << " for node " << line.server.node << " of cluster '"
             << line.server.cluster << "'.\n";
   if (line.init.members.size() == 1) {
-    std::cout << "It is the only member: what is written is on this disk alone. For more nodes give all of them a "
-                 "--member for each.\n";
+    std::cout << "This node is the only member, so its data is not replicated. For a larger cluster, give one --member "
+                 "for each node.\n";
   }
   return 0;
 }
@@ -115,7 +119,8 @@ int FailToServe(const ServerOptions& options, const Status& status) {
   return has_file ? Fail(status) : ExitCodeOf(status);
 }
 
-int Serve(const ServerOptions& options, ProcessSignals& signals) {
+int Serve(const ServerOptions& options, ProcessSignals& signals,
+          const std::function<void(Server&)>& on_started = nullptr) {
   StartReport report;
   const auto on_progress = [&report](const char* what, uint64_t done, uint64_t all) { report.Note(what, done, all); };
   StatusOr<std::unique_ptr<Server>> server = Server::Start(options, on_progress);
@@ -125,11 +130,26 @@ int Serve(const ServerOptions& options, ProcessSignals& signals) {
     (*server)->RequestStop();
   });
   NotifyServiceManager("READY=1\nSTATUS=");
+  if (on_started) on_started(**server);
   const Status ended = (*server)->Run();
   signals.OnStop(nullptr);
   if (ended.ok()) return 0;
   static_cast<void>(FailToServe(options, ended));
   return kNoMember;
+}
+
+int ServeForDevelopment(CommandLine& line, ProcessSignals& signals) {
+  // An immediate exit would leave the temporary data behind.
+  const auto is_stopped = std::make_shared<std::atomic<bool>>(false);
+  signals.OnStop([is_stopped] { *is_stopped = true; });
+  // The node stops with its terminal, except under nohup.
+  struct sigaction hang_up = {};
+  sigaction(SIGHUP, nullptr, &hang_up);
+  if (hang_up.sa_handler != SIG_IGN) signals.OnServe([] { kill(getpid(), SIGTERM); });
+  DevNode node;
+  if (const Status prepared = node.Prepare(line.port, line.server); !prepared.ok()) return Fail(prepared);
+  return Serve(line.server, signals,
+               [&](Server& server) { *is_stopped ? server.RequestStop() : node.Announce(line.server); });
 }
 
 int Run(const std::vector<std::string>& arguments, const paxos::FeatureLevel& speaks) {
@@ -144,7 +164,8 @@ int Run(const std::vector<std::string>& arguments, const paxos::FeatureLevel& sp
   const StatusOr<std::function<void()>> reopen_log = StartLogging(line.server);
   if (!reopen_log.ok()) return Fail(reopen_log.status());
   const bool bootstraps = line.action == CommandLine::Action::kBootstrapAndRun;
-  const bool is_serving = line.action == CommandLine::Action::kRun || bootstraps;
+  const bool is_dev = line.action == CommandLine::Action::kDev;
+  const bool is_serving = line.action == CommandLine::Action::kRun || bootstraps || is_dev;
   SetUpGrpc(/*logs_errors=*/is_serving && (line.server.client_tls.has_tls() || line.server.peer_tls.has_tls()));
   if (line.action == CommandLine::Action::kInit) return Init(line);
   if (line.action == CommandLine::Action::kJoin) return Join(line);
@@ -152,6 +173,7 @@ int Run(const std::vector<std::string>& arguments, const paxos::FeatureLevel& sp
   if (line.action == CommandLine::Action::kBackup) return Backup(line);
   if (line.action == CommandLine::Action::kRestore) return Restore(line);
   signals.OnServe(*reopen_log);
+  if (is_dev) return ServeForDevelopment(line, signals);
   if (const Status ready = bootstraps ? Bootstrap(line.server, line.bootstrap) : OkStatus(); !ready.ok()) {
     return FailToServe(line.server, ready);
   }

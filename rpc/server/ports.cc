@@ -24,7 +24,7 @@ constexpr Callers::Limits kPeerCalls{.calls = 256, .calls_held = 512, .calls_of_
 Port::Options ClientPortOptions(const ServerOptions& options, const PortTls& tls, const FileShares& files,
                                 const paxos::Member& self) {
   return {.address = options.listen_client.empty() ? self.client_address : options.listen_client,
-          .purpose = StrCat("this port is for clients; other nodes call ", self.peer_address),
+          .purpose = StrCat("this port is for clients; the peer address is ", self.peer_address),
           .connections = {.all = files.clients, .of_a_client = options.client_connections_max},
           .calls = {.streams = options.streams_max},
           .message_bytes_max = kClientMessageBytesMax,
@@ -37,7 +37,7 @@ Port::Options ClientPortOptions(const ServerOptions& options, const PortTls& tls
 Port::Options PeerPortOptions(const ServerOptions& options, const PortTls& tls, const FileShares& files,
                               const paxos::Member& self) {
   return {.address = options.listen_peer.empty() ? self.peer_address : options.listen_peer,
-          .purpose = StrCat("this port is for other nodes; clients call ", self.client_address),
+          .purpose = StrCat("this port is for other nodes; the client address is ", self.client_address),
           .connections = {.all = files.peers, .of_a_client = files.peers, .trusts_used = true},
           .rates = {.per_second = 128, .burst = 1024},
           .calls = kPeerCalls,
@@ -179,9 +179,9 @@ void Ports::ReportProblems(NodeProblems& problems) const {
   AddProblems(v1::Problem::CODE_CONNECTION_LIMIT, client_.Problems(), problems);
   AddProblems(v1::Problem::CODE_CONNECTION_LIMIT, peer_.Problems(), problems);
   if (client_.IsOverloaded()) {
-    problems.push_back({v1::Problem::CODE_OVERLOAD,
-                        "calls arrive faster than its CPU can serve them, and some are rejected; send fewer, or give "
-                        "it more cores"});
+    problems.push_back(
+        {v1::Problem::CODE_OVERLOAD,
+         "calls arrive faster than this node's CPU can serve them, and some are rejected; send fewer, or add cores"});
   }
   AddProblems(v1::Problem::CODE_CERTIFICATE, tls_.client->problems(), problems);
   AddProblems(v1::Problem::CODE_CERTIFICATE, tls_.peer->problems(), problems);

@@ -222,7 +222,8 @@ Status Server::Run() {
   while (!is_stopping_) Step(kTimeNever);
   const bool has_left = node_->replica().has_left();
   LOG(INFO) << "n" << own_.self.node
-            << (has_left ? " was removed from the cluster, and stops when the others can do without it" : " stops");
+            << (has_left ? " was removed from the cluster, and stops once the other members have applied the change"
+                         : " stops");
   Drain();
   // Until then they may need what it alone knows (rule 9).
   while (has_left && !is_told_to_stop_ && !node_->replica().is_removed()) Step(kTimeNever);
@@ -230,9 +231,9 @@ Status Server::Run() {
   if (const std::string problem = node_->replica().WhyItMustEnd(); !problem.empty())
     return absl::FailedPreconditionError(problem);
   if (!has_left || !node_->replica().is_removed()) return OkStatus();
-  return absl::FailedPreconditionError(
-      StrCat("n", own_.self.node.value(), " was removed from the cluster, and the others do without it. ",
-             options_.data, " may be removed; to come back, this machine joins anew (`decreed join`)"));
+  return absl::FailedPreconditionError(StrCat("n", own_.self.node.value(), " was removed from the cluster. ",
+                                              options_.data,
+                                              " can be deleted; to add this machine again, run `decreed join`"));
 }
 
 void Server::Step(Time until) {
@@ -336,7 +337,7 @@ void Server::Close() {
   shutdown.join();
   // Everything acknowledged is in the log, so nothing is lost by cutting off the rest.
   if (loop_.pending() > 0) {
-    LOG(WARNING) << loop_.pending() << " operations did not end in time and are cut off";
+    LOG(WARNING) << loop_.pending() << " operations did not finish before the shutdown timeout, and are aborted";
     google::FlushLogFiles(google::INFO);
     _exit(0);
   }

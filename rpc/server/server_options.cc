@@ -139,10 +139,10 @@ void AddLimitOptions(LayeredOptions& all, ServerOptions& options) {
   all.Add("requests-max", options.requests_max,
           "Maximum number of requests in flight. One client may use three quarters of it")
       ->check(Between(1, 1'000'000));
-  all.AddDuration(
-      "queue-delay", options.queue_delay,
-      "Under overload, reject a write that has queued this long, unless it belongs to a pipeline or session",
-      Milliseconds(1), Seconds(60));
+  all.AddDuration("queue-delay", options.queue_delay,
+                  "Under overload, reject a write that has queued this long, unless it belongs to a pipeline, a "
+                  "session or etcd's API",
+                  Milliseconds(1), Seconds(60));
   all.Add("connections-max", options.connections_max,
           "Maximum number of client connections. Reduced if the open file limit is too low")
       ->check(Between(1, 1'000'000));
@@ -254,8 +254,8 @@ void AddBootstrapOptions(LayeredOptions& all, BootstrapOptions& options) {
       ->type_name("LIST");
   all.Add("self", options.self, "For `run`: this node's peer address, as --members has it")->check(Address());
   all.AddSwitch("rejoin", options.rejoins,
-                "For `run`: if the data directory is empty and the cluster has begun, join it under a new id. With "
-                "off, exit with instructions");
+                "For `run`: if the data directory is empty and the cluster already exists, join it under a new id. "
+                "With off, exit with instructions");
 }
 
 void AddRun(CLI::App& app) {
@@ -285,6 +285,23 @@ void AddDeprecatedOptions(LayeredOptions& all, CLI::App& app) {
   all.Deprecate("record-cache-mib", app.get_option("--record-cache"), "MiB");
   all.Deprecate("block-cache-mib", app.get_option("--block-cache"), "MiB");
   all.Deprecate("slots-in-flight-max");
+}
+
+void AddDev(CLI::App& app, std::optional<uint16_t>& port) {
+  CLI::App* const dev = app.add_subcommand("dev", "Run one node on loopback, for development and tests");
+  dev->fallthrough();
+  dev->add_option_function<uint32_t>(
+         "--port", [&port](uint32_t value) { port = value; }, "The client port; 0 picks a free one")
+      ->default_str("7001")
+      ->check(Between(0, 65535));
+  dev->footer(
+      "The data is deleted on exit, unless --data names a directory. All options of `serve` apply,\n"
+      "but --port overrides --listen-client. The node also opens a free peer port on loopback.\n"
+      "Once the node accepts requests, it prints DECREE_ENDPOINTS=HOST:PORT to standard output.\n\n"
+      "Examples:\n"
+      "  decreed dev\n"
+      "  decreed dev --data ./data\n"
+      "  decreed dev --port 0");
 }
 
 void AddServe(CLI::App& app) {
@@ -374,7 +391,7 @@ CLI::App* AddJoin(CLI::App& app, JoinOptions& options) {
       "    --peer-address 10.0.0.3:7101 --client-address 10.0.0.3:7001 --replace n3");
   join->add_option("--endpoints", options.endpoints, "Client addresses of existing members, separated by commas")
       ->delimiter(',')
-      ->check(Address())
+      ->check(Endpoint())
       ->required();
   join->add_option("--peer-address", options.peer_address, "The address at which other nodes reach this node")
       ->check(Address())
@@ -398,7 +415,7 @@ CLI::App* AddRebuild(CLI::App& app, std::vector<std::string>& endpoints) {
                    "Client addresses of other members, separated by commas. Needed only if all of them have moved "
                    "while this node was stopped")
       ->delimiter(',')
-      ->check(Address());
+      ->check(Endpoint());
   rebuild->footer(
       "At its next start the node replays its log. If the log was trimmed, the node downloads a snapshot instead,\n"
       "and another member must be running before you run this command. With TLS, add --cacert, --cert and --key.\n\n"
@@ -412,7 +429,7 @@ CLI::App* AddRebuild(CLI::App& app, std::vector<std::string>& endpoints) {
 StatusOr<paxos::Member> ParseMember(const std::string& text) {
   const auto wrong = [&text](const std::string& why) {
     return absl::InvalidArgumentError(
-        StrCat("--member: \"", text, "\": ", why, "; allowed is ID=PEERHOST:PORT,CLIENTHOST:PORT"));
+        StrCat("--member: \"", text, "\": ", why, "; write ID=PEERHOST:PORT,CLIENTHOST:PORT"));
   };
   if (std::count(text.begin(), text.end(), '=') > 1) return wrong("give a --member for each node");
   const size_t equals = text.find('=');
@@ -423,7 +440,7 @@ StatusOr<paxos::Member> ParseMember(const std::string& text) {
   uint32_t id = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + equals, id);
   if (error != std::errc() || end != text.data() + equals || id == 0) {
-    return wrong("the id is not a number from 1");
+    return wrong("the id must be a number of 1 or more");
   }
   paxos::Member member{.id = paxos::NodeId(id),
                        .incarnation = {},
@@ -457,6 +474,7 @@ CommandLine::Action ActionOf(const CLI::App& app) {
   using Action = CommandLine::Action;
   for (const auto& [name, action] : {std::pair("init", Action::kInit),
                                      {"join", Action::kJoin},
+                                     {"dev", Action::kDev},
                                      {"rebuild", Action::kRebuild},
                                      {"backup", Action::kBackup},
                                      {"restore", Action::kRestore},
@@ -480,23 +498,23 @@ Status ServerOptions::Validate() const {
   const auto wrong = [](const auto&... parts) { return absl::InvalidArgumentError(StrCat(parts...)); };
   if (core.election_timeout_min < 2 * core.heartbeat) {
     return wrong("--election-timeout-min: ", FormatDuration(core.election_timeout_min),
-                 " is not allowed with --heartbeat ", FormatDuration(core.heartbeat), "; allowed is ",
+                 " is not allowed with --heartbeat ", FormatDuration(core.heartbeat), "; it must be ",
                  FormatDuration(2 * core.heartbeat), " or more");
   }
   if (core.election_timeout_max < core.election_timeout_min) {
     return wrong("--election-timeout-max: ", FormatDuration(core.election_timeout_max),
                  " is not allowed with --election-timeout-min ", FormatDuration(core.election_timeout_min),
-                 "; allowed is ", FormatDuration(core.election_timeout_min), " or more");
+                 "; it must be ", FormatDuration(core.election_timeout_min), " or more");
   }
   const uint64_t largest = std::max(core.batch_bytes_max, core.command_bytes_max);
   if (core.pending_bytes_max < largest) {
     return wrong("--pending-max: ", FormatBytes(core.pending_bytes_max), " is not allowed with --batch-max ",
-                 FormatBytes(core.batch_bytes_max), "; allowed is ", FormatBytes(largest),
+                 FormatBytes(core.batch_bytes_max), "; it must be ", FormatBytes(largest),
                  ", the largest batch, or more");
   }
   if (log.segment_bytes < 2 * largest) {
     return wrong("--segment-size: ", FormatBytes(log.segment_bytes), " is not allowed with --batch-max ",
-                 FormatBytes(core.batch_bytes_max), "; allowed is ", FormatBytes(2 * largest), " or more");
+                 FormatBytes(core.batch_bytes_max), "; it must be ", FormatBytes(2 * largest), " or more");
   }
   RETURN_IF_ERROR(CheckNodeTlsFlags(client_tls, peer_tls));
   return core.Validate();
@@ -560,8 +578,9 @@ StatusOr<paxos::Configuration> InitOptions::FoundingConfiguration() const {
   // The simulator tests only these.
   constexpr std::array<size_t, 5> kClusterSizes = {1, 3, 4, 5, 7};
   if (std::find(kClusterSizes.begin(), kClusterSizes.end(), configuration.members.size()) == kClusterSizes.end()) {
-    return absl::InvalidArgumentError(StrCat("--member: a cluster has 1, 3, 4, 5 or 7 members, not ",
-                                             configuration.members.size(), "; 3 outlive the loss of one, 5 of two"));
+    return absl::InvalidArgumentError(StrCat("--member: a cluster must have 1, 3, 4, 5 or 7 members, not ",
+                                             configuration.members.size(),
+                                             "; 3 tolerate one failure, and 5 tolerate two"));
   }
   return configuration;
 }
@@ -570,10 +589,11 @@ Status InitOptions::Check(const ServerOptions& server) const {
   ASSIGN_OR_RETURN(const paxos::Configuration founding, FoundingConfiguration());
   if (server.cluster.size() > kClusterNameBytesMax) {
     return absl::InvalidArgumentError(
-        StrCat("--cluster: the name has ", server.cluster.size(), " bytes; allowed are ", kClusterNameBytesMax));
+        StrCat("--cluster: the name has ", server.cluster.size(), " bytes; the limit is ", kClusterNameBytesMax));
   }
   if (founding.Find(paxos::NodeId(server.node)) == nullptr) {
-    return absl::InvalidArgumentError(StrCat("--node: ", server.node, " is none of the members given with --member"));
+    return absl::InvalidArgumentError(
+        StrCat("--node: ", server.node, " is not one of the members given with --member"));
   }
   return server.core.ValidateWith(founding);
 }
@@ -591,13 +611,11 @@ CommandLine ParseCommandLine(const std::vector<std::string>& arguments, std::ost
       ->group(kCommonOptions);
   const Machine machine = Machine::Read();
   SetAutomaticDefaults(machine, line.server);
-  AddIdentityOptions(all, line.server);
-  AddAuthOptions(all, line.server);
-  AddProtocolOptions(all, line.server);
-  AddLimitOptions(all, line.server);
-  AddStorageOptions(all, line.server);
-  AddLoggingOptions(all, line.server);
+  for (const auto add :
+       {AddIdentityOptions, AddAuthOptions, AddProtocolOptions, AddLimitOptions, AddStorageOptions, AddLoggingOptions})
+    add(all, line.server);
   AddBootstrapOptions(all, line.bootstrap);
+  AddDev(app, line.port);
   AddServe(app);
   AddRun(app);
   const CLI::App* const init = AddInit(app, line.init);
@@ -618,7 +636,9 @@ CommandLine ParseCommandLine(const std::vector<std::string>& arguments, std::ost
     line.exit_code = all.Refuse(why, err);
     return line;
   };
-  const bool serves = app.got_subcommand("serve") || app.got_subcommand("run");
+  const bool is_dev = app.got_subcommand("dev");
+  if (is_dev && app.count("--log-level") == 0) line.server.log_level = "warning";
+  const bool serves = is_dev || app.got_subcommand("serve") || app.got_subcommand("run");
   if (!serves) line.server.store_bytes_max = 0;  // Only a running node has a quota.
   if (const Status status = line.server.Validate(); !status.ok()) return refuse(std::string(status.message()));
   const ServerOptions& server = line.server;
@@ -633,12 +653,10 @@ CommandLine ParseCommandLine(const std::vector<std::string>& arguments, std::ost
     line.config = all.ToToml();
     return line;
   }
-  if (line.server.data.empty()) return refuse("--data must be given, the data directory");
-  const bool is_founding = init->parsed() || restore->parsed();
-  if (is_founding && (line.server.cluster.empty() || line.server.node == 0)) {
-    return refuse(StrCat(init->parsed() ? "init" : "restore", " needs --cluster and --node"));
-  }
-  if (is_founding) {
+  if (line.server.data.empty() && !is_dev) return refuse("the data directory is required; give --data DIRECTORY");
+  if (init->parsed() || restore->parsed()) {
+    if (server.cluster.empty() || server.node == 0)
+      return refuse(StrCat(init->parsed() ? "init" : "restore", " needs --cluster and --node"));
     if (const Status status = line.init.Check(line.server); !status.ok()) return refuse(std::string(status.message()));
   }
   if (serves && !server.recovery_password_file.empty()) {

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <iosfwd>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -128,7 +129,7 @@ struct BootstrapOptions {
 };
 
 struct CommandLine {
-  enum class Action { kRun, kBootstrapAndRun, kInit, kJoin, kRebuild, kBackup, kRestore, kPrintConfig, kExit };
+  enum class Action { kRun, kBootstrapAndRun, kDev, kInit, kJoin, kRebuild, kBackup, kRestore, kPrintConfig, kExit };
   Action action = Action::kExit;
   int exit_code = 0;
   ServerOptions server;
@@ -138,6 +139,7 @@ struct CommandLine {
   std::vector<std::string> endpoints;  // for kRebuild
   std::string file;                    // for kBackup and kRestore
   std::string config;                  // for kPrintConfig
+  std::optional<uint16_t> port;        // for kDev
 };
 
 // Reads `arguments` (without the program's name), environment and file. Writes help and version to `out`, and errors to

@@ -50,7 +50,7 @@ void StorageMaintenance::CheckDirectory() {
     directory_ = DirectoryWatch(options_.data, store);
   }
   const Status status = directory_.Check();
-  if (!status.ok()) EndProcess(StrCat(std::string(status.message()), ". The process ends"));
+  if (!status.ok()) EndProcess(StrCat(std::string(status.message()), ". The node exits"));
   directory_timer_.Set(loop_.Now() + kCheckDirectoryEvery);
 }
 
@@ -73,10 +73,9 @@ void StorageMaintenance::ReportProblems(NodeProblems& problems) const {
   AddProblems(v1::Problem::CODE_CORRUPTION, scrub_.Problems(), problems);
   AddProblems(v1::Problem::CODE_DISK_SPACE, disk_.Problems(), problems);
   if (!node_.IsLogHanging()) return;
-  problems.push_back({v1::Problem::CODE_DISK_STALLED,
-                      StrCat("its disk at ", options_.data,
-                             " does not answer, so it does not vote and serves stale reads only; see to the disk, or "
-                             "replace the node")});
+  problems.push_back({v1::Problem::CODE_DISK_STALLED, StrCat("the disk at ", options_.data,
+                                                             " does not respond, so this node does not vote and serves "
+                                                             "stale reads only; check the disk, or replace the node")});
 }
 
 }  // namespace decree::rpc

@@ -17,6 +17,7 @@ namespace decree::rpc {
 
 // No valid token is as long.
 inline constexpr size_t kTokenBytesMax = 512;
+inline constexpr char kReadModeKey[] = "decree-read";
 
 // Who a caller claims to be, and the request metadata that Decree uses.
 struct CallerIdentity {
@@ -28,6 +29,7 @@ struct CallerIdentity {
   bool is_system = false;  // The node acts for itself.
   // The protocol's clients pass errors on instead of retrying at another node, as etcd's do.
   bool never_retries = false;
+  std::string read_mode;  // the metadata kReadModeKey, unchecked; only for etcd's API
 
   // Whether a request that was not executed waits for a leader until its deadline.
   bool WaitsForLeader() const { return never_retries && !requires_leader; }

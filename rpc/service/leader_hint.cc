@@ -18,14 +18,14 @@ void AddLeader(const paxos::Replica& replica, Failure& failure) {
 
 Failure NotLeading(const paxos::Replica& replica) {
   Failure failure =
-      NotExecuted(absl::StatusCode::kUnavailable, StrCat("n", replica.self().node.value(), " does not lead"));
+      NotExecuted(absl::StatusCode::kUnavailable, StrCat("n", replica.self().node.value(), " is not the leader"));
   failure.detail.set_reason(v1::ErrorDetail::REASON_NOT_LEADER);
   AddLeader(replica, failure);
   return failure;
 }
 
 std::string HearsNoQuorum(const paxos::Replica& replica) {
-  return StrCat("no leader: n", replica.self().node.value(), " hears no quorum of the cluster; ask another node");
+  return StrCat("no leader: n", replica.self().node.value(), " cannot reach a quorum; try another node");
 }
 
 }  // namespace decree::rpc

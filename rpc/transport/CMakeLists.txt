@@ -18,6 +18,7 @@ add_library(decree_rpc_transport STATIC
   request_bytes.cc
   server_call.cc
   shared_queue.cc
+  standard_details.cc
   stream.cc
   unary_reading.cc
 )

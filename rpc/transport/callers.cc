@@ -140,22 +140,24 @@ Status Callers::LetIn(Connection& connection, Time now) {
       connection.unserved_ > limits_.unserved_of_one) {
     RARE_CASE("a connection was cut off for the number of its calls");
     CutOffForFlood(connection);
-    const std::string problem = StrCat("more than ", limits_.calls_of_one, " calls at a time, or ",
-                                       limits_.unserved_of_one, " in a row, by one connection without a request");
-    actions_.note(StrCat(problem, ", which was cut off: ", connection.client()));
+    const std::string problem =
+        StrCat("a connection exceeded its limit of ", limits_.calls_of_one, " concurrent calls, or of ",
+               limits_.unserved_of_one, " consecutive calls without a request");
+    actions_.note(StrCat(problem, ", and was closed: ", connection.client()));
     return absl::ResourceExhaustedError(problem);
   }
   const SharedPool::Part& own = connection.client_->second.calls;
   if (calls_.HasRoomFor(own)) return OkStatus();
   if (MakeRoom(connection, now)) {
-    NoteFull(connection, "those of whom nothing comes, and nothing is taken, make room for others");
+    NoteFull(connection, "closing idle calls to admit new ones");
     return OkStatus();
   }
   RARE_CASE("a call was refused for the number of all calls");
-  NoteFull(connection, "all have a request, and others are refused");
+  NoteFull(connection, "all are active, so new calls are rejected");
   if (own.held > calls_.LimitOf() + kRefusalsMax) CutOffForFlood(connection);
-  return absl::ResourceExhaustedError(StrCat("this client has as many calls under way here as it may, ", own.held,
-                                             ": try again in a moment, or another node"));
+  return absl::ResourceExhaustedError(
+      StrCat("this client has ", own.held,
+             " concurrent calls, which is its limit at this node; try again in a moment, or try another node"));
 }
 
 void Callers::CutOffForFlood(Connection& connection) {
@@ -169,14 +171,14 @@ void Callers::DropUnreadIfTooMany(const Connection& newcomer) {
   } else if (held_ >= dropped_at_ + kDropEvery) {
     RARE_CASE("what waited at the sockets was dropped for the number of calls");
     dropped_at_ = held_;
-    NoteFull(newcomer, "what more has come at once was dropped, with its connections");
+    NoteFull(newcomer, "too many calls arrived at once, so connections were reset");
     actions_.drop_unread();
   }
 }
 
 void Callers::NoteFull(const Connection& newcomer, const char* consequence) const {
-  actions_.note(StrCat(newcomer.client(), " has as many calls under way as it may, of ", limits_.calls,
-                       " for all: ", consequence));
+  actions_.note(StrCat(newcomer.client(), " has used up its share of the node's ", limits_.calls,
+                       " concurrent calls: ", consequence));
 }
 
 std::pair<size_t, size_t> Callers::CountIdle(Connection& connection, const Connection& newcomer, Time now) {

@@ -99,7 +99,8 @@ void Calls::Start(std::unique_ptr<ServerCall> call, Time due) {
   }
   if (!call->has_method()) {
     if (!unavailable_.empty()) return Refusal::Tell(std::move(call), AskAnother(unavailable_));
-    const std::string why = StrCat(Printable(call->path(), kMethodBytesMax), " is not known here; ", purpose_);
+    const std::string why =
+        StrCat(Printable(call->path(), kMethodBytesMax), " is not a method of this port; ", purpose_);
     return Refusal::Tell(std::move(call), NotExecuted(absl::StatusCode::kUnimplemented, why));
   }
   if (call->is_ending() || loop_.RoughlyNow() >= due) {

@@ -27,6 +27,7 @@ struct HttpRequest {
   bool is_post = false;
   bool is_cross_site = false;  // A browser has sent it for some page.
   bool requires_leader = false;
+  std::string read_mode;
 };
 
 // A part of a JSON response. The first part decides the status.

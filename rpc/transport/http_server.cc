@@ -209,7 +209,10 @@ class HttpServer::Session : public std::enable_shared_from_this<Session> {
       if (mode_ == Mode::kMonitoringOnly) return Write({404, "etcd's API is served at the client port only\n"});
       return parser_->is_done() ? BeginExchange(path) : AskForBody();
     }
-    if (request.method() != http::verb::get && !is_head_) return Write({405, "only GET and HEAD are allowed\n"});
+    if (request.method() != http::verb::get && !is_head_)
+      return Write({405,
+                    "only GET and HEAD are allowed here; to read and write keys, POST JSON to /v3/kv/range or "
+                    "/v3/kv/put at the client port\n"});
     server_.handler(path, [self = shared_from_this()](HttpResponse response) {
       asio::post(self->server_.io, [self, response = std::move(response)] {
         if (self->socket_.is_open()) self->Write(response);
@@ -242,7 +245,8 @@ class HttpServer::Session : public std::enable_shared_from_this<Session> {
         .authorization = std::string(message[http::field::authorization]),
         .is_post = message.method() == http::verb::post,
         .is_cross_site = message.count(http::field::origin) > 0,
-        .requires_leader = message["Grpc-Metadata-Hasleader"] == "true"};
+        .requires_leader = message["Grpc-Metadata-Hasleader"] == "true",
+        .read_mode = std::string(message["Grpc-Metadata-Decree-Read"])};
     // Lets the kernel notice a client that has lost power during a quiet stream.
     error_code ignored;
     static_cast<void>(socket_.set_option(asio::socket_base::keep_alive(true), ignored));

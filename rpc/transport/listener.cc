@@ -47,7 +47,7 @@ Status CannotListen(const std::string& address, const std::string& why) {
 
 StatusOr<Addresses> Resolve(const std::string& address) {
   const std::optional<HostPort> parsed = ParseHostPort(address);
-  if (!parsed.has_value()) return CannotListen(address, "it is not HOST:PORT");
+  if (!parsed.has_value()) return CannotListen(address, "the address is not HOST:PORT");
   const addrinfo hints{.ai_flags = AI_PASSIVE | AI_NUMERICSERV, .ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
   addrinfo* found = nullptr;
   const char* const host = parsed->host.empty() ? nullptr : parsed->host.c_str();

@@ -67,7 +67,7 @@ bool MemoryGuard::IsSettling(Time now, size_t held) const {
 }
 
 void MemoryGuard::Act(Time now, size_t held) {
-  const std::string problem = StrCat("the memory that may be held, ", bytes_max_ >> 20, " MiB, is nearly used up");
+  const std::string problem = StrCat("the memory limit of ", bytes_max_ >> 20, " MiB is nearly reached");
   last_reset_ = now;
   held_then_ = held;
   if (!first_reset_.has_value()) {
@@ -77,12 +77,12 @@ void MemoryGuard::Act(Time now, size_t held) {
     actions_.reset_busiest();
   } else if (now < *first_reset_ + kHopeless) {
     RARE_CASE("all connections of clients were reset for their memory");
-    actions_.note(StrCat(problem, ": all connections of clients are reset"));
+    actions_.note(StrCat(problem, ": all client connections are reset"));
     actions_.reset_all();
   } else {
     first_reset_.reset();
     limit_ = held + kReserve / 2;
-    actions_.note(StrCat(problem, ", and not by connections: allow more with --memory, or use smaller caches"));
+    actions_.note(StrCat(problem, ", and resetting connections did not help; raise --memory, or use smaller caches"));
   }
 }
 

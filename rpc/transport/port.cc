@@ -133,11 +133,11 @@ void Port::Open() {
                       [this](const std::string& client) {
                         RARE_CASE("a client was turned away because it came too often");
                         Note(StrCat(client, " connects to ", options_.address, " more than ", options_.rates.per_second,
-                                    " times a second, or floods it with calls, and is turned away"));
+                                    " times a second, or floods it with calls, and is rejected"));
                       },
                   .on_trouble =
                       [this](const std::string& text) {
-                        Note(StrCat("no connection can be accepted at ", options_.address, ": ", text));
+                        Note(StrCat("cannot accept connections at ", options_.address, ": ", text));
                       }});
 }
 
@@ -192,9 +192,9 @@ Port::Acceptor* Port::ChooseAcceptor(int fd) const {
 }
 
 void Port::NoteFull(bool is_refused) {
-  Note(StrCat("as many connections to ", options_.address, " are open as may be, ", options_.connections.all, " or ",
+  Note(StrCat("the connection limit at ", options_.address, " is reached, ", options_.connections.all, " in total or ",
               options_.connections.of_a_client, " from one address: ",
-              is_refused ? "all are in use, and others are refused" : "those without a request make room for others"));
+              is_refused ? "all are in use, so new ones are rejected" : "closing idle connections to admit new ones"));
 }
 
 Port::Usage Port::CountUsage() {

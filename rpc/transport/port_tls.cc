@@ -103,10 +103,12 @@ Status PortTls::Load(const std::string& address, const PortTls* stricter) {
   const Status verified = kind_ == Kind::kPeer ? VerifyForPeers(next.cert, next.authorities) : OkStatus();
   if (!verified.ok()) return wrong("cert", files.cert, verified);
   if (!IsForServers(next.cert)) {
-    return wrong("cert", files.cert, absl::InvalidArgumentError("it is only for clients; give the node's certificate"));
+    return wrong("cert", files.cert,
+                 absl::InvalidArgumentError("the certificate is only for clients; give the node's certificate"));
   }
   if (kind_ == Kind::kPeer && IdentifiesServerAt(current_.cert, address) && !IdentifiesServerAt(next.cert, address)) {
-    return wrong("cert", files.cert, absl::InvalidArgumentError(StrCat("it does not name the host of ", address)));
+    return wrong("cert", files.cert,
+                 absl::InvalidArgumentError(StrCat("the certificate does not name the host of ", address)));
   }
 
   // A byte order mark is valid only at the start of a file.

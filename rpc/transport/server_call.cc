@@ -10,6 +10,7 @@
 
 #include "rpc/common/grpc_status.h"
 #include "rpc/transport/request_bytes.h"
+#include "rpc/transport/standard_details.h"
 
 namespace decree::rpc {
 namespace {
@@ -65,7 +66,8 @@ const CallerIdentity& ServerCall::Identity() const {
                                           .token = wire_->Metadata(is_gateway ? kGatewayTokenKey : "token"),
                                           .requires_leader = wire_->Metadata("hasleader") == "true",
                                           .presented_at = std::chrono::system_clock::now(),
-                                          .never_retries = method_ != nullptr && method_->clients_never_retry});
+                                          .never_retries = method_ != nullptr && method_->clients_never_retry,
+                                          .read_mode = wire_->Metadata(kReadModeKey)});
 }
 
 void ServerCall::SetToken(const std::string& token) {
@@ -164,7 +166,7 @@ bool ServerCall::TakeRequest(Message& request) {
 
 Failure ServerCall::Unreadable() const {
   return NotExecuted(absl::StatusCode::kInvalidArgument,
-                     StrCat("what was sent is no ", method_->request_type->full_name(), " of at most ",
+                     StrCat("the message is not a valid ", method_->request_type->full_name(), " of at most ",
                             method_->request_fields_max, " fields and ", method_->request_bytes_max, " bytes",
                             method_->request_fields_max > kRequestFieldsMax ? ", or it is nested far too deeply" : ""));
 }
@@ -196,7 +198,8 @@ void ServerCall::Fail(const Failure& failure) {
   if (is_ending_) return;
   if (method_ != nullptr && method_->translate != nullptr)
     return Finish(ToGrpc(method_->translate(failure)), std::nullopt);
-  Finish(ToGrpc(failure), failure.ToDetail().SerializeAsString());
+  Finish({static_cast<grpc::StatusCode>(failure.code), failure.text, StandardDetails(failure)},
+         failure.ToDetail().SerializeAsString());
 }
 
 void ServerCall::Finish(grpc::Status status, std::optional<std::string> detail) {

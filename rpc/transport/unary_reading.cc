@@ -12,10 +12,11 @@ namespace {
 constexpr size_t kUnreadMax = 256;
 
 Failure TooManyUnread() {
-  return Overloaded(StrCat(kUnreadMax, " requests of this connection wait to be read, and no more may"));
+  return Overloaded(StrCat(
+      kUnreadMax, " requests of this connection are waiting to be read, which is the limit; send fewer at a time"));
 }
 Failure NoRoomInTime() {
-  return Overloaded("requests that have come in part have left no room for this one, which was not read");
+  return Overloaded("the request buffer is full of partly received requests, so this one was rejected unread");
 }
 
 }  // namespace

@@ -180,6 +180,30 @@ class Gateway(OneNode):
         self.connection.request("GET", "/version")
         self.assertEqual(json.load(self.connection.getresponse())["etcdserver"], "3.6.0")
 
+    def test_metadata_chooses_the_read_mode(self):
+        revision = self.wire.call("KV/Put", key=b"k", value=b"v").header.revision
+        key, keys = {"key": "aw=="}, {"key": "aw==", "range_end": "bA==", "serializable": True}
+
+        def read(mode, path, body):
+            before = json.loads(self.decree("status", "--json"))[0]["reads"]
+            response = json.load(self.post(f"/v3/kv/{path}", body, **{"Grpc-Metadata-Decree-Read": mode}))
+            after = json.loads(self.decree("status", "--json"))[0]["reads"]
+            return str(response), {kind for kind in after if after[kind] > before[kind]}
+
+        for path, body in [("range", key), ("range", keys), ("txn", {"success": [{"request_range": key}]})]:
+            for mode, kind in [
+                ("stale", "stale"),
+                ("quorum", "by_round"),
+                ("bounded=1h", "stale"),
+                (f"at-least={revision}", "stale"),
+            ]:
+                response, kinds = read(mode, path, body)
+                self.assertIn("'value': 'dg=='", response)
+                self.assertEqual(kinds, {kind}, mode)
+            self.assertIn("decree-read must be", read("st\xe4le\tx", path, body)[0])
+        self.assertIn("decree-read must be", read("bounded=200", "range", key)[0])
+        self.assertIn("newest is", read(f"at-least={revision + 1}", "range", key)[0])
+
     def test_many_chunked_requests_wait_together(self):
         body = b'{"create_request": {"key": "aw=="}}'
         connections = [http.client.HTTPConnection(self.client_address(1), timeout=90) for _ in range(60)]

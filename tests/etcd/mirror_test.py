@@ -190,7 +190,7 @@ class Mirror(WithSource):
             "Admin/JumpRevision": {"guard": guard, "revision_min": 10**13},
             "Auth/Change": {"guard": guard, "action": "ACTION_ADD_USER", "user": "late"},
         }.items():
-            self.assertIn("the guard fails", self.target.error(f"decree.v1.{method}", **request))
+            self.assertIn("the guard failed", self.target.error(f"decree.v1.{method}", **request))
 
     def test_a_resumed_mirror_repairs_what_it_missed(self):
         self.start_target()

@@ -49,7 +49,10 @@ target_link_libraries(cluster_test PRIVATE decree::client decree::rpc_base decre
                                            GTest::gmock GTest::gtest_main)
 target_compile_options(cluster_test PRIVATE ${decree_test_options})
 add_executable(next_decreed support/next_decreed_main.cc)
-target_link_libraries(next_decreed PRIVATE decree::rpc decree::steady_waits decree_allocator)
+# The deployment tests put it into a package, so it must find the bundled libraries as decreed does.
+get_target_property(libraries decreed LINK_LIBRARIES)
+get_target_property(runpath decreed INSTALL_RPATH)
+set_target_properties(next_decreed PROPERTIES LINK_LIBRARIES "${libraries}" BUILD_RPATH "${runpath}")
 add_dependencies(cluster_test decreed next_decreed moved_wall_clock slow_sync)
 
 # A test belongs to the quick tier unless one of these lists matches it.
@@ -125,7 +128,7 @@ function(add_classes LABEL PROCESSORS)
 endfunction()
 add_classes(cluster 1 bootstrap/Bootstrap certificates/Makes coordination/Commands coordination/Locks http/Metrics
   http/Probes http/Process http/Server recipes/Barriers recipes/Permits recipes/Queues stalls/HeldLinks stalls/Pauses
-  users/Rules users/Users)
+  dev/Dev users/Rules users/Users)
 add_classes(long-cluster 3 bootstrap/CatchingUp certificates/Expiry http/CatchingUp stalls/Disks stalls/LongPauses
   users/Tokens)
 add_script(bench_faults long-cluster RUN_SERIAL TRUE)

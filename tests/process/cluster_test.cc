@@ -248,7 +248,7 @@ TEST(ClusterTest, ADirectoryInUseIsRefusedAndSoIsAnEmptyOne) {
     return text;
   };
   EXPECT_THAT(run(cluster.DataDirectory(1)), HasSubstr("another process uses this directory"));
-  EXPECT_THAT(run(cluster.DataDirectory(1) + "x"), HasSubstr("there is no node's data in this directory"));
+  EXPECT_THAT(run(cluster.DataDirectory(1) + "x"), HasSubstr("the directory holds no node's data"));
 }
 
 }  // namespace

@@ -86,7 +86,7 @@ TEST_F(ConnectionsTest, ThatAreLeftIdleKeepNobodyOut) {
     EXPECT_TRUE(fresh.ok()) << fresh.status();
   }
   for (uint32_t node = 1; node <= 3; ++node) {
-    EXPECT_THAT(ProblemsOf(node), Contains(HasSubstr("make room for others"))) << node;
+    EXPECT_THAT(ProblemsOf(node), Contains(HasSubstr("to admit new ones"))) << node;
     EXPECT_EQ(cluster_.StatusOf(node).peers_connected(), 2u);
   }
 }
@@ -194,14 +194,14 @@ TEST_F(ConnectionsTest, ToTheWrongPortAreToldTheRightOne) {
   const auto to_peers = grpc::CreateChannel(cluster_.PeerAddress(1), grpc::InsecureChannelCredentials());
   const grpc::Status get = v1::KV::NewStub(to_peers)->Get(&as_client, {}, &response);
   EXPECT_EQ(get.error_code(), grpc::StatusCode::UNIMPLEMENTED) << get.error_message();
-  EXPECT_THAT(get.error_message(), HasSubstr("clients call " + cluster_.Endpoint(1)));
+  EXPECT_THAT(get.error_message(), HasSubstr("the client address is " + cluster_.Endpoint(1)));
 
   grpc::ClientContext as_peer;
   as_peer.set_deadline(std::chrono::system_clock::now() + std::chrono::seconds(5));
   const auto to_clients = grpc::CreateChannel(cluster_.Endpoint(1), grpc::InsecureChannelCredentials());
   const grpc::Status exchange = v1::Peer::NewStub(to_clients)->Exchange(&as_peer)->Finish();
   EXPECT_EQ(exchange.error_code(), grpc::StatusCode::UNIMPLEMENTED) << exchange.error_message();
-  EXPECT_THAT(exchange.error_message(), HasSubstr("nodes call " + cluster_.PeerAddress(1)));
+  EXPECT_THAT(exchange.error_message(), HasSubstr("the peer address is " + cluster_.PeerAddress(1)));
 }
 
 }  // namespace

@@ -80,7 +80,7 @@ class ProxiedCluster {
   // Isolates it, and waits until it has noticed.
   void IsolateAFollower() {
     cluster_.Isolate(AnyFollower());
-    ASSERT_TRUE(WaitFor([&] { return TellsProblem(cluster_, AnyFollower(), "hears no quorum"); }));
+    ASSERT_TRUE(WaitFor([&] { return TellsProblem(cluster_, AnyFollower(), "cannot reach a quorum"); }));
   }
 
   ProcessCluster cluster_;
@@ -168,10 +168,10 @@ TEST_F(IsolatedNodeTest, TellsAtOnceToAskAnother) {
   ASSERT_FALSE(put.ok());
   EXPECT_FALSE(rpc::MayHaveHappened(put.status())) << put.status();
   EXPECT_EQ(rpc::ErrorDetailOf(put.status()).reason(), v1::ErrorDetail::REASON_ASK_ANOTHER) << put.status();
-  EXPECT_THAT(put.status().message(), HasSubstr("hears no quorum of the cluster; ask another node"));
+  EXPECT_THAT(put.status().message(), HasSubstr("cannot reach a quorum; try another node"));
   EXPECT_THAT(put.status().message(), HasSubstr("attempts)")) << "each was answered at once";
   const auto get = (*client)->Get("key");
-  EXPECT_THAT(get.status().message(), HasSubstr("a stale read would be"));
+  EXPECT_THAT(get.status().message(), HasSubstr("a stale read (--read stale) would succeed"));
   EXPECT_TRUE((*client)->Get("key", ReadOptions::Any()).ok());
   // And is of use again as soon as it hears the others.
   cluster_.Heal();
@@ -193,7 +193,7 @@ TEST_F(IsolatedNodeTest, OneThatHearsAQuorumAndNoLeaderHoldsARequestForAWhile) {
   const grpc::Status status = stub->Put(&context, put, &response);
   const double seconds = SecondsSince(start);
   EXPECT_EQ(status.error_code(), grpc::StatusCode::UNAVAILABLE);
-  EXPECT_THAT(status.error_message(), HasSubstr("hears a quorum of the cluster, but no leader; ask another node"));
+  EXPECT_THAT(status.error_message(), HasSubstr("has not heard from a leader yet; try again, or try another node"));
   EXPECT_GT(seconds, 1) << "as in each change of leader, one may come";
   check::ReportTiming("rejection by a node without a leader", seconds, 5);
 }
@@ -207,7 +207,7 @@ TEST_F(IsolatedNodeTest, AWriteInFlightIsToldToBeUnknown) {
   const auto put = (*raw)->Put("key", "w");
   ASSERT_FALSE(put.ok());
   EXPECT_TRUE(rpc::MayHaveHappened(put.status())) << put.status();
-  EXPECT_THAT(put.status().message(), HasSubstr("leads no more"));
+  EXPECT_THAT(put.status().message(), HasSubstr("lost leadership"));
   check::ReportTiming("failure of a write at a leader that is cut off", SecondsSince(start), 3);
 }
 
@@ -218,7 +218,7 @@ TEST_F(IsolatedNodeTest, OneThatIsLeftOfThreeSaysSo) {
   }
   const auto client = cluster_.NewClientOf(left, Seconds(3));
   const auto put = client->Put("key", "v");
-  EXPECT_THAT(put.status().message(), HasSubstr("hears no quorum of the cluster"));
+  EXPECT_THAT(put.status().message(), HasSubstr("cannot reach a quorum"));
   for (uint32_t node = 1; node <= 3; ++node) {
     if (node != left) cluster_.Start(node);
   }

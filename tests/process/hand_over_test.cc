@@ -143,7 +143,7 @@ TEST(HandOverTest, OnDemandToWhomIsNamedOrWhoeverIsMostAdvanced) {
   EXPECT_EQ(TransfersFrom(cluster, heir), 1u);
 
   const auto stranger = client->TransferLeadership(9);
-  EXPECT_THAT(stranger.status().message(), HasSubstr("n9 is no voting member"));
+  EXPECT_THAT(stranger.status().message(), HasSubstr("n9 is not a voting member"));
   const auto itself = client->TransferLeadership(any->leader());
   ASSERT_TRUE(itself.ok()) << itself.status();
   EXPECT_EQ(itself->leader(), any->leader());

@@ -64,21 +64,21 @@ TEST_F(IdentityTest, ANodeOfAnotherCluster) {
   ReplaceThird("another");
   ExpectProblem(cluster_, 1, 3, "belongs to cluster \"");
   // It will not pass, so the warning does not wait until it has lasted.
-  const std::regex warning("W[0-9]{8} [^\\n]*n1 > n3 [^\\n]*no stream to [^\\n]*belongs to cluster");
+  const std::regex warning("W[0-9]{8} [^\\n]*n1 > n3 [^\\n]*no connection to [^\\n]*belongs to cluster");
   EXPECT_TRUE(WaitFor([&] { return std::regex_search(cluster_.Log(1), warning); })) << cluster_.Log(1);
   ExpectService(cluster_);
 }
 
 TEST_F(IdentityTest, AWipedNodeUnderItsOldId) {
   ReplaceThird(ProcessCluster::kCluster);
-  ExpectProblem(cluster_, 1, 3, "n3 is not the n3 that n1 knows: it was formatted anew");
+  ExpectProblem(cluster_, 1, 3, "n3 is not the n3 that n1 knows: it was reformatted");
   ExpectService(cluster_);
   const v1::NodeStatusResponse wiped = cluster_.StatusOf(3);
   EXPECT_EQ(wiped.leader(), 0u);
   EXPECT_EQ(wiped.ballot_round(), 0u);
   // It has nothing, and does not say that nothing is there.
   const auto stale = cluster_.NewClientOf(3, Seconds(1))->Get("k", v1::READ_MODE_STALE);
-  EXPECT_THAT(stale.status().message(), HasSubstr("serves nothing: "));
+  EXPECT_THAT(stale.status().message(), HasSubstr("cannot serve requests: "));
 
   // The disk is found again: that is the member.
   cluster_.Kill(3);
@@ -159,12 +159,12 @@ TEST(FirstMeetingTest, AClusterBeginsWhenItsLastMemberIsThere) {
   }
   cluster.Start(1);
   cluster.Start(2);
-  EXPECT_TRUE(HasProblem(cluster, 1, "n3 has not been heard yet"));
+  EXPECT_TRUE(HasProblem(cluster, 1, "n3 has not connected yet"));
   // The last attempt may end by the client's own clock, and then says nothing.
   std::string refusal;
   EXPECT_TRUE(WaitFor([&] {
     refusal = cluster.NewClientOf(1, Seconds(1))->Put("k", "v").status().message();
-    return refusal.find("n3 has not been heard yet") != std::string::npos;
+    return refusal.find("n3 has not connected yet") != std::string::npos;
   })) << refusal;
   cluster.Start(3);
   ExpectService(cluster);
@@ -217,8 +217,8 @@ TEST_F(IdentityTest, ANodeWhoseDirectoryIsRemovedEndsWithinSeconds) {
     if (is_replaced) std::filesystem::copy(directory + ".away", directory, std::filesystem::copy_options::recursive);
     ASSERT_TRUE(WaitFor([&] { return !cluster_.NewClientOf(3, Milliseconds(300))->NodeStatus(0).ok(); }));
     EXPECT_NE(cluster_.Wait(3), 0);
-    EXPECT_THAT(cluster_.Log(3), HasSubstr(is_replaced ? "it was replaced while the node was running"
-                                                       : "it was removed while the node was running"));
+    EXPECT_THAT(cluster_.Log(3), HasSubstr(is_replaced ? "the directory was replaced while the node was running"
+                                                       : "the directory was removed while the node was running"));
     ExpectService(cluster_);
     std::filesystem::remove_all(directory);
     std::filesystem::rename(directory + ".away", directory);

@@ -99,7 +99,7 @@ TEST(LogTest, EachChangeOfLeaderIsOneLineWithItsReason) {
   EXPECT_THAT(LinesOf(LogOf(cluster, third), "WEF"), testing::IsEmpty());
   ASSERT_TRUE(WaitFor([&] { return !LinesOf(LogOf(cluster, third), "W").empty(); }));
   std::this_thread::sleep_for(std::chrono::seconds(2));
-  EXPECT_LE(CountOf(AllLogs(cluster), "no stream to ") - CountOf(before, "no stream to "), 12u);
+  EXPECT_LE(CountOf(AllLogs(cluster), "no connection to ") - CountOf(before, "no connection to "), 12u);
   EXPECT_THAT(AllLogs(cluster), Not(HasSubstr("clients-")));
 }
 
@@ -127,7 +127,7 @@ TEST(LogTest, EveryNodeSaysOnceWhomItFollowsAndAnOrdinaryRollWarnsOfNothing) {
   EXPECT_THAT(LinesOf(AllLogs(cluster), "WEF"), testing::IsEmpty());
   // Each change of leader was told once by each of the others, and once by each node that was started anew.
   const std::string logs = AllLogs(cluster);
-  EXPECT_LE(CountOf(logs, " follows n") - CountOf(logs, " follows nobody"), 2 * CountOf(logs, " leads: ") + 3) << logs;
+  EXPECT_LE(CountOf(logs, " follows n") - CountOf(logs, " has no leader"), 2 * CountOf(logs, " leads: ") + 3) << logs;
 }
 
 TEST(LogTest, WarnsIfTheMemoryLimitExceedsTheRam) {
@@ -142,7 +142,7 @@ TEST(LogTest, VerboseLogsTellOfEachBallotAndThenOfEachMessage) {
   const auto client = cluster.NewClient(Seconds(30));
   ASSERT_TRUE(client->Put("clients-key", "clients-value").ok());
   const std::string own = "n" + std::to_string(leader);
-  ASSERT_TRUE(WaitFor([&] { return CountOf(LogOf(cluster, leader), own + " holds a lease: ballot=") > 0; }));
+  ASSERT_TRUE(WaitFor([&] { return CountOf(LogOf(cluster, leader), own + " holds the leader lease: ballot=") > 0; }));
   for (const std::string& what : {own + " polls: ballot=", own + " stands: ballot=", own + " promises: ballot=",
                                   "sent: " + own + " > n", " > " + own + " Accepted ballot="}) {
     EXPECT_THAT(LogOf(cluster, leader), HasSubstr(what));

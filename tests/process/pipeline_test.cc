@@ -198,7 +198,7 @@ TEST(PipelineTest, NodeThatStopsAnswersWhatItHasTakenAndNothingElse) {
     EXPECT_TRUE(pipeline->HasEnded());
     const grpc::Status status = pipeline->Finish();
     EXPECT_EQ(status.error_code(), grpc::StatusCode::UNAVAILABLE);
-    EXPECT_THAT(status.error_message(), testing::HasSubstr("what it has not answered was not carried out"));
+    EXPECT_THAT(status.error_message(), testing::HasSubstr("did not execute the requests that have no response"));
   }
   EXPECT_EQ(cluster.Wait(leader), 0);
 }

@@ -111,7 +111,7 @@ TEST(RangeTest, WrongRequestsAreRefused) {
   EXPECT_EQ(answer.status().code(), absl::StatusCode::kOutOfRange) << answer.status();
   answer = client->Range(request, {.read = ReadOptions::Any()});
   EXPECT_EQ(answer.status().code(), absl::StatusCode::kUnavailable) << answer.status();
-  EXPECT_THAT(std::string(answer.status().message()), testing::HasSubstr("this node may be behind"));
+  EXPECT_THAT(std::string(answer.status().message()), testing::HasSubstr("has not reached this node"));
   request = AllKeys(v1::READ_MODE_LINEARIZABLE);
   request.set_end(std::string(5000, 'x'));
   answer = client->Range(request);

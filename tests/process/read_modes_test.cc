@@ -96,7 +96,8 @@ TEST_F(ReadModesTest, ANodeThatIsCutOffServesWhatItCanProveAndNamesIt) {
   const std::string token = Put("new");
 
   const Status behind = client->Get("k", ReadOptions::AtLeast(token)).status();
-  EXPECT_THAT(std::string(behind.message()), HasSubstr("has revision 2 and has not caught up with the token's, 3"));
+  EXPECT_THAT(std::string(behind.message()),
+              HasSubstr("is at revision 2 and has not caught up with the read token's revision 3"));
   EXPECT_EQ(rpc::ErrorDetailOf(behind).newest_revision(), 2u);
   const v1::ErrorDetail too_stale =
       rpc::ErrorDetailOf(client->Get("k", ReadOptions::Bounded(Milliseconds(200))).status());

@@ -28,7 +28,7 @@ TEST(ScrubTest, ATableThatHasRottenIsNamed) {
   ProcessCluster cluster(1, {.serve = {"--scrub-every=1s", "--checkpoint-size=1MiB"}});
   const auto client = cluster.NewClient(Seconds(20));
   for (int i = 0; i < 8; ++i) ASSERT_TRUE(client->Put(StrCat("k", i), std::string(500'000, 'v')).ok());
-  EXPECT_TRUE(WaitFor([&] { return cluster.Log(1).find("all files were read again") != std::string::npos; }));
+  EXPECT_TRUE(WaitFor([&] { return cluster.Log(1).find("scrub finished") != std::string::npos; }));
   EXPECT_THAT(ProblemsIn(cluster.StatusOf(1)), testing::IsEmpty());
 
   ASSERT_TRUE(WaitFor([&] { return !DamageATable(cluster.DataDirectory(1) + "/store").empty(); }));

@@ -74,7 +74,7 @@ TEST(SlowDiskTest, ALeaderWhoseSyncHangsIsFollowedNoMore) {
   ASSERT_TRUE(writer.Await(20));
   cluster.DelaySyncs(leader, Seconds(10));
   const uint32_t next = cluster.AwaitLeader(leader);
-  ASSERT_TRUE(writer.Await(20)) << "the others can do without it";
+  ASSERT_TRUE(writer.Await(20)) << "the other members have applied the change";
   // Its loop is free: it answers, and knows that it does not lead.
   EXPECT_EQ(cluster.StatusOf(leader).leader(), next);
   cluster.DelaySyncs(leader, Duration::zero());
@@ -92,7 +92,7 @@ TEST(SlowDiskTest, ANodeWhoseSyncHangsSaysSoAndEndsWhenItIsToldTo) {
   ASSERT_TRUE(writer.Await(20));
   cluster.DelaySyncs(leader, Seconds(60));
   cluster.AwaitLeader(leader);
-  EXPECT_TRUE(WaitFor([&] { return cluster.StatusOf(leader).DebugString().find("its disk at") != std::string::npos; }));
+  EXPECT_TRUE(WaitFor([&] { return cluster.StatusOf(leader).DebugString().find("the disk at") != std::string::npos; }));
   EXPECT_THAT(cluster.NewClientOf(leader)->Get("written").status().message(), testing::HasSubstr("the disk of n"));
   cluster.Signal(leader, SIGTERM);
   EXPECT_EQ(cluster.Wait(leader), 0) << cluster.Log(leader);

@@ -30,7 +30,7 @@ TEST(SnapshotTest, ANodeThatWasAwayForLongTakesTheStateOfAnother) {
   cluster.Start(away);
   write(100);
   ASSERT_TRUE(cluster.AwaitAgreement());
-  EXPECT_THAT(cluster.Log(away), HasSubstr("has the state of another node"));
+  EXPECT_THAT(cluster.Log(away), HasSubstr("installed a snapshot"));
   EXPECT_TRUE(std::filesystem::exists(cluster.DataDirectory(away) + "/store.replaced"));
   EXPECT_TRUE(WaitFor([&] { return !std::filesystem::exists(cluster.DataDirectory(away) + "/store"); }));
   // It looks after its directory once a second.

@@ -63,14 +63,12 @@ TEST(StateTest, AReplicaThatDiffersServesNothingUntilItIsPutRight) {
 
   restart([&] { FalsifyState(store); });
   for (uint32_t node = 1; node <= 3; ++node) {
-    EXPECT_TRUE(WaitFor([&] {
-      return TellsProblem(cluster, node, "the state of n3 differs from that of most others");
-    })) << "n"
-        << node;
+    EXPECT_TRUE(WaitFor([&] { return TellsProblem(cluster, node, "the state of n3 differs from the majority's"); }))
+        << "n" << node;
     EXPECT_THAT(cluster.Log(node), HasSubstr("ALARM: the state of n3 differs"));
   }
   const auto stale = cluster.NewClientOf(3, Seconds(1))->Get("k", v1::READ_MODE_STALE);
-  EXPECT_THAT(stale.status().message(), HasSubstr("serves nothing: "));
+  EXPECT_THAT(stale.status().message(), HasSubstr("cannot serve requests: "));
   EXPECT_TRUE(client->Put("k", "w").ok()) << "the others go on";
   EXPECT_TRUE(WaitFor([&] { return HttpGet(cluster, 3, "/readyz").starts_with("not_serving: "); }))
       << HttpGet(cluster, 3, "/readyz");
@@ -79,7 +77,7 @@ TEST(StateTest, AReplicaThatDiffersServesNothingUntilItIsPutRight) {
 
   restart([&] { cluster.Rebuild(3); });
   ASSERT_TRUE(cluster.AwaitAgreement());
-  EXPECT_THAT(cluster.Log(3), HasSubstr("n3 has the state of another node"));
+  EXPECT_THAT(cluster.Log(3), HasSubstr("n3 installed a snapshot"));
   // Only an operator can tell that all is well again.
   EXPECT_EQ(cluster.StatusOf(1).alarms_size(), 1);
   const auto cleared = client->ClearAlarms();

@@ -75,8 +75,8 @@ class SurgeTest : public testing::Test {
     const double second = load.Goodput(SurgeLength() / 2) / peak;
     EXPECT_GE(first, 0.8);
     EXPECT_GE(second, 0.8 * part_left);
-    EXPECT_TRUE(TellsProblem(cluster_, leader_, "more writes than") ||
-                TellsProblem(cluster_, Follower(), "more writes than"));
+    EXPECT_TRUE(TellsProblem(cluster_, leader_, "writes arrive faster than") ||
+                TellsProblem(cluster_, Follower(), "writes arrive faster than"));
 
     DelaySyncs(kSync);
     load.SetRate(0.7 * peak);
@@ -254,7 +254,7 @@ TEST_F(LineTest, LargeWritesAreRefusedUnreadUnlessTheyComeOneAtATime) {
     grpc::ClientContext context;
     context.set_deadline(std::chrono::system_clock::now() + Milliseconds(500));
     v1::PutResponse response;
-    return stub.Put(&context, put, &response).error_message().find("was not read") != std::string::npos;
+    return stub.Put(&context, put, &response).error_message().find("was rejected unread") != std::string::npos;
   };
 
   const auto flooded = connect();

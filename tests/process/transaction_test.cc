@@ -164,9 +164,9 @@ TEST(TransactionTest, TheLargestIsTakenAndOthersAreToldWhatIsWrong) {
     return std::string(status.message());
   };
   EXPECT_THAT(refusal(Txn(largest + "then {get {key: 'k'}}")), HasSubstr("129 operations"));
-  EXPECT_THAT(refusal(Txn("read: READ_MODE_STALE then {delete {key: 'k'}}")), HasSubstr("has no read mode"));
-  EXPECT_THAT(refusal(Txn("then {put {header {guard {key: 'l'}} key: 'k'}}")), HasSubstr("then 1: only the whole"));
-  EXPECT_THAT(refusal(Txn("then {range {revision: 1}}")), HasSubstr("has no revision"));
+  EXPECT_THAT(refusal(Txn("read: READ_MODE_STALE then {delete {key: 'k'}}")), HasSubstr("cannot have a read mode"));
+  EXPECT_THAT(refusal(Txn("then {put {header {guard {key: 'l'}} key: 'k'}}")), HasSubstr("then 1: only the outermost"));
+  EXPECT_THAT(refusal(Txn("then {range {revision: 1}}")), HasSubstr("must not set revision"));
   v1::TxnRequest large = Txn("then {put {key: 'a'}} then {put {key: 'b'}}");
   for (v1::TxnOperation& put : *large.mutable_then()) put.mutable_put()->set_value(std::string(1 << 20, 'v'));
   EXPECT_THAT(refusal(large), HasSubstr("size in bytes"));

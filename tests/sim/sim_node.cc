@@ -398,7 +398,7 @@ void SimNode::FinishStep() {
   world_.oracle.OnStep(replica, local_now, world_.swarm.options);
   for (const std::string& problem : process_->node->TakeProblems()) {
     const bool may_lack_room = world_.swarm.has_narrow_disks || world_.swarm.faults.Has(Fault::kFullDisks);
-    if (may_lack_room && problem.find("no room") != std::string::npos) continue;
+    if (may_lack_room && problem.find("does not fit on") != std::string::npos) continue;
     if (world_.oracle.HasAnyGoneBack() && problem.find("old copy of its") != std::string::npos) continue;
     if (world_.has_rot && problem.find("is damaged") != std::string::npos) continue;
     LOG(FATAL) << "n" << id_ << " finds fault where nobody lies: " << problem;

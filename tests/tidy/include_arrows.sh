@@ -78,8 +78,8 @@ in_kv operations 'store|keys|leases|operations'
 in_kv sessions 'store|keys|sessions'
 in_kv history 'store|keys|history'
 in_kv snapshot 'store|keys|snapshot'
-check bench 'bench/|rpc/|kv/|paxos/|decree/|etcd/|absl/|grpc' ""
-check rpc 'rpc/|kv/|paxos/|decree/|etcd/|absl/|grpc' "$leveldb"
+check bench 'bench/|rpc/|kv/|paxos/|decree/|etcd/|absl/|grpc|google/rpc/' ""
+check rpc 'rpc/|kv/|paxos/|decree/|etcd/|absl/|grpc|google/rpc/' "$leveldb"
 
 shared='rpc/common/|decree/(v1/|tls_options\.h|page_keys\.h|read_options\.h)|absl/|grpc|paxos/base/'
 # The headers of common/ and loop/ that include no gRPC.
@@ -93,7 +93,7 @@ for header in common/{failure,host_port,legacy_status,lock_key,printable,range_p
     loop/{executor,scheduler,timer}; do
   check "rpc/$header.h" "$plain" "$grpc"
 done
-check rpc/transport "rpc/(limits|loop|transport)/|rpc/service/call\.h|$shared" "$leveldb"
+check rpc/transport "rpc/(limits|loop|transport)/|rpc/service/call\.h|google/rpc/|$shared" "$leveldb"
 check rpc/peer "rpc/(limits|loop|peer|transport)/|rpc/service/(forwarde[a-z_]+|admin/node_problem)\.h|paxos/|$shared" "$leveldb"
 check rpc/api "rpc/(api|limits|loop|service|transport)/|etcd/|$shared" "$leveldb"
 check rpc/monitoring "rpc/monitoring/|rpc/transport/(http|method_metrics)\.h|paxos/core/protocol/|$shared" "$leveldb"

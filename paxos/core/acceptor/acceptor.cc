@@ -63,7 +63,8 @@ bool Acceptor::OnPrepare(const Envelope& envelope, const Prepare& prepare, Slot 
   // This applies to the promised ballot too, because a heartbeat or an Accept raises the promise despite a lease.
   if (const Duration left = granted_.LeftAgainst(envelope.from, now); left > Duration::zero()) {
     RARE_CASE("a lease forbade a promise");
-    Refuse(envelope, prepare.ballot, StrCat("a lease forbids it for another ", ToMilliseconds(left), " ms"), outbox);
+    Refuse(envelope, prepare.ballot, StrCat("a leader lease forbids it for another ", ToMilliseconds(left), " ms"),
+           outbox);
     return false;
   }
   if (prepare.ballot > promised_) {

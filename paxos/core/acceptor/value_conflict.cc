@@ -6,9 +6,8 @@ namespace decree::paxos {
 
 std::string Describe(const ValueConflict& conflict) {
   std::ostringstream out;
-  out << 'n' << conflict.from
-      << (conflict.other_under.IsNone() ? " tells another value as chosen" : " proposes another value")
-      << " than the one known here to be chosen: slot=" << conflict.slot << ", here: " << *conflict.chosen;
+  out << 'n' << conflict.from << (conflict.other_under.IsNone() ? " reports a chosen value" : " proposes a value")
+      << " that conflicts with this node's chosen value: slot=" << conflict.slot << ", here: " << *conflict.chosen;
   if (!conflict.chosen_under.IsNone()) out << " chosen under " << conflict.chosen_under;
   out << ", there: " << *conflict.other;
   if (!conflict.other_under.IsNone()) out << " proposed under " << conflict.other_under;

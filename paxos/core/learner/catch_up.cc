@@ -255,7 +255,7 @@ std::vector<SlotEntry> CatchUp::OnAnswer(NodeId from, const FetchAnswer& answer,
     early_bytes_ -= StreamBytes(next);
     if (!Append(next, ready)) {
       LOG_EVERY_T(ERROR, kReportEverySeconds)
-          << "n" << from << " answers a fetch with what was not asked for; another is asked: slot=" << next_.slot;
+          << "n" << from << " sent other log entries than requested; fetching from another member: slot=" << next_.slot;
       partial_.Clear();
       next_.byte = 0;
       GiveUpSource(now);

@@ -81,8 +81,8 @@ void SnapshotFetch::OnAnswer(NodeId from, const SnapshotAnswer& answer, Slot fir
   // Another state than before: the source has let go of that one.
   if (answer.slot == kNoSlot || answer.slot < first_useful || (slot_ != kNoSlot && answer.slot != slot_))
     return GiveUpSource();
-  LOG_IF(INFO, slot_ == kNoSlot) << "no log has what is missing; the state of n" << source_
-                                 << " is taken in: slot=" << answer.slot << " bytes=" << answer.total_bytes
+  LOG_IF(INFO, slot_ == kNoSlot) << "the missing entries were trimmed from every log; downloading a snapshot from n"
+                                 << source_ << ": slot=" << answer.slot << " bytes=" << answer.total_bytes
                                  << " first_useful=" << first_useful;
   is_asked_ = false;
   heard_at_ = now;

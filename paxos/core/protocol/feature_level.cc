@@ -14,7 +14,7 @@ constexpr size_t kVersionBytesMax = 64;
 Status FeatureLevel::Validate() const {
   const bool is_readable = std::all_of(version.begin(), version.end(), absl::ascii_isgraph);
   if (number > 0 && version.size() <= kVersionBytesMax && is_readable) return OkStatus();
-  return absl::InvalidArgumentError(StrCat("there is no feature level ", number, " of such a version"));
+  return absl::InvalidArgumentError(StrCat("feature level ", number, " is 0, or its version string is malformed"));
 }
 
 Status NeedsNewerVersion(const FeatureLevel& level) {

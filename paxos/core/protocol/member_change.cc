@@ -16,7 +16,7 @@ StatusOr<Member*> FindFormer(Configuration& configuration, NodeId node) {
     if (member.id == node) return &member;
   }
   if (configuration.IsFormer(node)) return nullptr;
-  return absl::NotFoundError(StrCat("no member was ever called ", Name(node)));
+  return absl::NotFoundError(StrCat("the cluster has never had a member ", Name(node)));
 }
 
 StatusOr<Member*> Find(Configuration& configuration, NodeId node) {
@@ -38,8 +38,7 @@ Status Change(const AddLearner& add, Configuration& configuration) {
     if (old == nullptr) {
       return absl::FailedPreconditionError(
           StrCat(Name(add.replaces),
-                 " is no member any more, so nobody can take its place. To add one more member, leave "
-                 "out `--replace`"));
+                 " is no longer a member, so it cannot be replaced. To add a member, leave out `--replace`"));
     }
   }
   const NodeId id = configuration.NextId();
@@ -62,7 +61,7 @@ Status Change(const RemoveMember& remove, Configuration& configuration) {
   RETURN_IF_ERROR(FindFormer(configuration, remove.node).status());
   Erase(configuration, remove.node);
   if (configuration.VoterCount() > 0) return OkStatus();
-  return absl::FailedPreconditionError(StrCat(Name(remove.node), " is the only member with a vote"));
+  return absl::FailedPreconditionError(StrCat(Name(remove.node), " is the only voting member"));
 }
 
 Status Change(const ReplaceMember& replace, Configuration& configuration) {
@@ -71,13 +70,13 @@ Status Change(const ReplaceMember& replace, Configuration& configuration) {
   if (old == heir) return absl::FailedPreconditionError(StrCat(Name(replace.by), " cannot replace itself"));
   if (old != nullptr && heir->voter) {
     return absl::FailedPreconditionError(
-        StrCat(Name(replace.by), " has a vote of its own; a learner takes the place of another member"));
+        StrCat(Name(replace.by), " is already a voting member; only a learner can replace another member"));
   }
   if (old == nullptr && !heir->voter) {
-    return absl::FailedPreconditionError(
-        StrCat(Name(replace.node), " is no member any more, so ", Name(replace.by),
-               " cannot take its place. Give it a vote of its own (`decree member promote ", Name(replace.by),
-               "`), or let it go (`decree member remove ", Name(replace.by), "`)"));
+    return absl::FailedPreconditionError(StrCat(Name(replace.node), " is no longer a member, so ", Name(replace.by),
+                                                " cannot replace it. Promote the learner (`decree member promote ",
+                                                Name(replace.by), "`), or remove it (`decree member remove ",
+                                                Name(replace.by), "`)"));
   }
   heir->voter = true;
   Erase(configuration, replace.node);
@@ -106,9 +105,9 @@ Status CheckAddresses(const Configuration& before, const Configuration& after, N
   for (const Member& member : after.members) {
     if (!HasMoved(member, before)) continue;
     if (member.peer_address == member.client_address) {
-      return absl::FailedPreconditionError(StrCat(member.peer_address,
-                                                  " cannot be the address for clients and for other nodes, too; each "
-                                                  "needs a port of its own"));
+      return absl::FailedPreconditionError(
+          StrCat(member.peer_address,
+                 " cannot be both the client address and the peer address; each needs a port of its own"));
     }
     for (const Member& other : after.members) {
       if (other.id == member.id || other.id == replaced) continue;
@@ -116,7 +115,7 @@ Status CheckAddresses(const Configuration& before, const Configuration& after, N
         if (address != other.peer_address && address != other.client_address) continue;
         return absl::FailedPreconditionError(
             StrCat(Name(member.id), " and ", Name(other.id), " would have the same address, ", address, ". If ",
-                   Name(other.id), " is gone for good, take its place (`decreed join --replace ", Name(other.id),
+                   Name(other.id), " is permanently lost, replace it (`decreed join --replace ", Name(other.id),
                    "`), or remove it (`decree member remove ", Name(other.id), "`)"));
       }
     }
@@ -148,8 +147,9 @@ StatusOr<Configuration> After(const MemberChange& change, const Configuration& b
 }
 
 std::string RemovalNotice(NodeId node) {
-  return StrCat(Name(node),
-                " was removed from the cluster; a machine that comes back joins as a new member (`decreed join`)");
+  return StrCat(
+      Name(node),
+      " was removed from the cluster; to add the machine again, run `decreed join` with an empty data directory");
 }
 
 }  // namespace decree::paxos

@@ -29,7 +29,7 @@ Status ValidateMember(const Member& member) {
 Status Configuration::Validate() const {
   if (members.empty() || members.size() > kMembersMax) {
     return absl::InvalidArgumentError(
-        StrCat("a configuration has 1 to ", kMembersMax, " members, not ", members.size()));
+        StrCat("a configuration must have 1 to ", kMembersMax, " members, not ", members.size()));
   }
   for (size_t i = 0; i < members.size(); ++i) {
     RETURN_IF_ERROR(ValidateMember(members[i]));
@@ -39,8 +39,8 @@ Status Configuration::Validate() const {
   }
   RETURN_IF_ERROR(level.Validate());
   if (next_id != kNoNode && next_id <= members.back().id) {
-    return absl::InvalidArgumentError(StrCat("the next member is to be ", next_id.value(), ", but there is a member ",
-                                             members.back().id.value(), " already"));
+    return absl::InvalidArgumentError(StrCat("the next member id is ", next_id.value(), ", but member ",
+                                             members.back().id.value(), " already exists"));
   }
   const uint32_t voters = VoterCount();
   if (voters == 0) return absl::InvalidArgumentError("a configuration needs a voter");
@@ -49,12 +49,12 @@ Status Configuration::Validate() const {
         StrCat("quorums q1=", q1, " and q2=", q2, " must be 1 to ", voters, ", the number of voters"));
   }
   if (q1 + q2 <= voters) {
-    return absl::InvalidArgumentError(StrCat("quorums q1=", q1, " and q2=", q2, " need not meet among ", voters,
-                                             " voters; their sum must be above that"));
+    return absl::InvalidArgumentError(StrCat("quorums q1=", q1, " and q2=", q2, " may not intersect among ", voters,
+                                             " voters; their sum must exceed the number of voters"));
   }
   if (lease < Duration::zero() || lease > Seconds(60)) {
     return absl::InvalidArgumentError(
-        StrCat("the lease is ", ToMilliseconds(lease), " ms; it must be 0 (off) to 60000"));
+        StrCat("the leader lease is ", ToMilliseconds(lease), " ms; it must be 0 (off) to 60000"));
   }
   if (drift_ppm >= kPpm / 2) {
     return absl::InvalidArgumentError(StrCat("the drift margin is ", drift_ppm, " ppm; it must be below ", kPpm / 2));
@@ -139,7 +139,8 @@ StatusOr<Configuration> Configuration::Decode(std::string_view payload) {
   ByteReader reader(payload);
   const uint8_t format = reader.U8();
   if (!reader.ok() || format < kFoundingFormat) {
-    return absl::InvalidArgumentError(StrCat("a configuration record has format ", format, ", which never was"));
+    return absl::InvalidArgumentError(
+        StrCat("the record of the cluster's membership has the invalid format ", format, ", and is corrupt"));
   }
   Configuration configuration;
   if (format >= kLevelledFormat) {
@@ -169,7 +170,7 @@ StatusOr<Configuration> Configuration::Decode(std::string_view payload) {
     configuration.members.push_back(std::move(member));
   }
   if (!reader.AtEnd()) {
-    return absl::InvalidArgumentError("a configuration record is cut short or too long");
+    return absl::InvalidArgumentError("the record of the cluster's membership is corrupt: it is cut short or too long");
   }
   RETURN_IF_ERROR(configuration.Validate());
   return configuration;

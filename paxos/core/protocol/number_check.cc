@@ -15,7 +15,7 @@ class Checker {
   Status operator()(const Poll& m) const { return CheckRound(m.ballot, "ballot"); }
   Status operator()(const PollAnswer& m) const { return CheckRound(m.promised, "promised"); }
   Status operator()(const Prepare& m) const {
-    if (m.waived >= m.ballot) return Implausible("waived: it is not below the ballot");
+    if (m.waived >= m.ballot) return Implausible("waived: not below the ballot");
     return CheckRound(m.ballot, "ballot");
   }
   Status operator()(const Promise& m) const {
@@ -23,27 +23,29 @@ class Checker {
     if (m.last_slot != Slot::Max()) {
       // Each page brings something, so there cannot be more of them than votes.
       if (m.votes.empty() && !m.part.has_value()) {
-        return Implausible("votes: none, and yet it is not the last page");
+        return Implausible("votes: empty, although more pages follow");
       }
-      if (m.last_slot > last) return Implausible("last_slot: it is beyond the window");
+      if (m.last_slot > last) return Implausible("last_slot: beyond the window");
     }
     for (const Vote& vote : m.votes) {
       // An acceptor drops entries beyond its window.
       if (vote.slot > last) return Implausible("votes: one is beyond the window");
-      if (vote.ballot > m.ballot) return Implausible("votes: one is of a higher ballot than the promise");
+      if (vote.ballot > m.ballot) return Implausible("votes: one has a higher ballot than the promise");
     }
     if (m.part.has_value()) {
-      if (!m.votes.empty()) return Implausible("part: there are votes beside it");
-      if (m.part->entry.slot != m.last_slot) return Implausible("part: it is not where the page ends");
-      if (m.part->entry.slot > last) return Implausible("part: it is beyond the window");
-      if (m.part->ballot > m.ballot) return Implausible("part: it is of a higher ballot than the promise");
+      if (!m.votes.empty()) return Implausible("part: set together with votes");
+      if (m.part->entry.slot != m.last_slot) return Implausible("part: not at the end of the page");
+      if (m.part->entry.slot > last) return Implausible("part: beyond the window");
+      if (m.part->ballot > m.ballot) return Implausible("part: has a higher ballot than the promise");
     }
     return OkStatus();
   }
   Status operator()(const Accept& m) const {
     RETURN_IF_ERROR(CheckRound(m.ballot, "ballot"));
     for (const SlotEntry& item : m.entries) {
-      if (item.entry->proposer > m.ballot) return Implausible("entries: one was first proposed under a higher ballot");
+      if (item.entry->proposer > m.ballot)
+        return Implausible(
+            "entries: one was first proposed under a higher ballot than the message's own, which is impossible");
     }
     return OkStatus();
   }

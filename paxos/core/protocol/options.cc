@@ -47,14 +47,14 @@ Status Options::ValidateWith(const Configuration& configuration) const {
   if (configuration.level.number > speaks.number) return NeedsNewerVersion(configuration.level);
   if (configuration.lease == Duration::zero()) return OkStatus();
   if (configuration.lease > election_timeout_min) {
-    return absl::InvalidArgumentError(StrCat("the cluster's lease is ", ToMilliseconds(configuration.lease),
+    return absl::InvalidArgumentError(StrCat("the cluster's leader lease is ", ToMilliseconds(configuration.lease),
                                              " ms, above the smallest election timeout of ",
                                              ToMilliseconds(election_timeout_min), " ms; raise the election timeout"));
   }
   if (configuration.HeldLease() <= heartbeat) {
-    return absl::InvalidArgumentError(StrCat("the cluster's lease lasts ", ToMilliseconds(configuration.HeldLease()),
-                                             " ms and is renewed every ", ToMilliseconds(heartbeat),
-                                             " ms, so that it would lapse in between; lower the heartbeat"));
+    return absl::InvalidArgumentError(StrCat(
+        "the cluster's leader lease lasts ", ToMilliseconds(configuration.HeldLease()), " ms and is renewed every ",
+        ToMilliseconds(heartbeat), " ms, so it would lapse between renewals; lower the heartbeat"));
   }
   return OkStatus();
 }

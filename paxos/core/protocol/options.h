@@ -20,6 +20,9 @@ struct Options {
   // Whether this node, when it leads, serves reads under its lease. If not they take a quorum round; it
   // grants leases to others all the same.
   bool uses_lease = true;
+  // A sole member waits at startup for members that an old copy of its directory would not know. Only `decreed dev`
+  // turns this off.
+  bool waits_for_unknown_members = true;
   // How long an unanswered Accept waits before it is asked for, and a Prepare or Fetch before it is sent again.
   Duration retransmit = Milliseconds(200);
   // How long a gap may stay before it is fetched: its Accept may just be on the way.

@@ -30,17 +30,17 @@ StatusOr<std::string> DecodeBlock(BlockKind kind, std::string_view bytes, const 
   const uint32_t magic = reader.U32();
   const uint32_t version = reader.U32();
   const std::string_view body = reader.String();
-  if (!reader.ok()) return DamagedError(where, "it is cut short");
+  if (!reader.ok()) return DamagedError(where, "the file is truncated");
   if (Checksum(covered.substr(0, covered.size() - reader.rest().size()), kBlockSeed) != checksum) {
     return DamagedError(where, "its checksum is wrong");
   }
-  if (magic != Magic(kind)) return DamagedError(where, "it holds something else");
+  if (magic != Magic(kind)) return DamagedError(where, "the file is of another type");
   if (version > kLogFormatVersion) {
     return absl::FailedPreconditionError(StrCat(where, " has format ", version,
                                                 ", the newest that this program reads is ", kLogFormatVersion,
                                                 "; start a newer decreed on this directory"));
   }
-  if (version == 0) return DamagedError(where, "it has no format");
+  if (version == 0) return DamagedError(where, "its format version is 0");
   return std::string(body);
 }
 
@@ -50,10 +50,9 @@ uint32_t FormatOfBlock(std::string_view bytes) {
 }
 
 Status DamagedError(const std::string& where, const std::string& what) {
-  return absl::DataLossError(
-      StrCat(where, " is damaged: ", what,
-             ". Nothing was changed. This node may have forgotten what it promised and accepted: "
-             "restore the exact file, or replace the node (`decreed join --replace`)"));
+  return absl::DataLossError(StrCat(where, " is damaged: ", what,
+                                    ". Nothing was changed. This node may have lost promises and votes: restore the "
+                                    "exact file, or replace the node (`decreed join --replace`)"));
 }
 
 }  // namespace decree::paxos

@@ -32,7 +32,7 @@ std::string Describe(const Owner& owner) {
 Status ValidateIdentity(const LogIdentity& identity) {
   if (identity.cluster.empty() || identity.cluster.size() > kClusterBytesMax) {
     return absl::InvalidArgumentError(
-        StrCat("a cluster's name has 1 to ", kClusterBytesMax, " bytes, not ", identity.cluster.size()));
+        StrCat("a cluster's name must have 1 to ", kClusterBytesMax, " bytes, not ", identity.cluster.size()));
   }
   if (identity.node == kNoNode) return absl::InvalidArgumentError("a node's id must not be 0");
   if (identity.incarnation.IsZero()) {
@@ -43,7 +43,7 @@ Status ValidateIdentity(const LogIdentity& identity) {
   const Member* const self = identity.joined->Find(identity.node);
   if (self == nullptr || self->incarnation != identity.incarnation) {
     return absl::InvalidArgumentError(
-        StrCat("the configuration that node ", identity.node.value(), " has joined does not name it"));
+        StrCat("node ", identity.node.value(), " is missing from the configuration that it joined"));
   }
   return identity.joined->Validate();
 }
@@ -84,7 +84,7 @@ StatusOr<LogIdentity> DecodeIdentity(std::string_view bytes, const std::string& 
   const bool has_joined = !reader.AtEnd();
   const std::string_view joined_bytes = has_joined ? reader.String() : std::string_view();
   const NodeId replaces(has_joined ? reader.U32() : 0);
-  if (!reader.AtEnd()) return DamagedError(where, "its fields do not fit");
+  if (!reader.AtEnd()) return DamagedError(where, "its fields are malformed");
   ASSIGN_OR_RETURN(const Owner owner, DecodeOwner(owner_bytes, where));
   ASSIGN_OR_RETURN(Configuration founding, Configuration::Decode(founding_bytes));
   LogIdentity identity{

@@ -67,7 +67,7 @@ StatusOr<NotesFile::Contents> NotesFile::ReadCopy(size_t number, const LogIdenti
   }
   // Only there if it is so: earlier versions do not know it.
   if (reader.ok() && !reader.AtEnd()) contents.notes.is_old_copy = reader.U8() != 0;
-  if (!reader.AtEnd()) return DamagedError(where, "its fields do not fit");
+  if (!reader.AtEnd()) return DamagedError(where, "its fields are malformed");
   return contents;
 }
 

@@ -34,7 +34,7 @@ StatusOr<Copy> ReadCopy(const File& file, size_t number, const std::string& wher
   copy.owner = std::string(reader.String());
   copy.ballot.round = reader.U64();
   copy.ballot.node = NodeId(reader.U32());
-  if (!reader.AtEnd()) return DamagedError(where, "its fields do not fit");
+  if (!reader.AtEnd()) return DamagedError(where, "its fields are malformed");
   return copy;
 }
 

@@ -28,7 +28,7 @@ StatusOr<Roster> ReadRoster(FileSystem& files, const std::string& directory, con
     roster.emplace(node, Incarnation(reader.U64()));
   }
   if (!reader.AtEnd() || roster.size() != count) {
-    return DamagedError(StrCat(directory, "/", kRosterFile.name), "its fields do not fit");
+    return DamagedError(StrCat(directory, "/", kRosterFile.name), "its fields are malformed");
   }
   return roster;
 }

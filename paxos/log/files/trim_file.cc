@@ -22,7 +22,7 @@ StatusOr<TrimMark> ReadTrimMark(FileSystem& files, const std::string& directory,
   ByteReader reader(*fields);
   mark.first_segment = reader.U64();
   mark.trim_point = Slot(reader.U64());
-  if (!reader.AtEnd()) return DamagedError(StrCat(directory, "/", kTrimFile.name), "its fields do not fit");
+  if (!reader.AtEnd()) return DamagedError(StrCat(directory, "/", kTrimFile.name), "its fields are malformed");
   return mark;
 }
 

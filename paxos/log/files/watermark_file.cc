@@ -17,7 +17,7 @@ StatusOr<Group> ReadGroup(const File& file, const std::string& path, const LogId
   ByteReader reader(body);
   const std::string_view owner = reader.String();
   const Group group(reader.U64());
-  if (!reader.AtEnd()) return DamagedError(path, "its fields do not fit");
+  if (!reader.AtEnd()) return DamagedError(path, "its fields are malformed");
   RETURN_IF_ERROR(CheckOwner(owner, identity, path));
   return group;
 }
@@ -33,8 +33,8 @@ Status WatermarkFile::Create(FileSystem& files, const std::string& path, const L
 
 StatusOr<WatermarkFile> WatermarkFile::Open(FileSystem& files, const std::string& path, const LogIdentity& identity) {
   if (!files.Exists(path)) {
-    LOG(WARNING) << path << " is missing and is made anew; a torn write and a damaged record at "
-                 << "the end of the log cannot be told apart this time";
+    LOG(WARNING) << path << " is missing and is being recreated; a torn write and a damaged record at "
+                 << "the end of the log cannot be distinguished during this start";
     RETURN_IF_ERROR(Create(files, path, identity));
   }
   ASSIGN_OR_RETURN(std::unique_ptr<File> file, files.Open(path));

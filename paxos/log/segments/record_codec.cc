@@ -147,7 +147,7 @@ Status CheckRecord(const RecordHeader& header, std::string_view body) {
     default:
       return absl::DataLossError(StrCat("a record of unknown type ", static_cast<int>(header.type)));
   }
-  if (body.size() < kEntryPrefixBytes) return absl::DataLossError("an entry that is cut short");
+  if (body.size() < kEntryPrefixBytes) return absl::DataLossError("a truncated entry");
   const uint8_t kind = ByteReader(body).U8();
   if (!IsKnownKind(kind)) return absl::DataLossError(StrCat("an entry of unknown kind ", kind));
   return OkStatus();

@@ -32,7 +32,7 @@ StatusOr<SegmentHeader> DecodeSegmentHeader(std::string_view bytes, const LogIde
   header.number = reader.U64();
   header.first_group = Group(reader.U64());
   header.previous_end = reader.U64();
-  if (!reader.AtEnd()) return DamagedError(path, "the fields of its header do not fit");
+  if (!reader.AtEnd()) return DamagedError(path, "its header is malformed");
   RETURN_IF_ERROR(CheckOwner(owner, identity, path));
   if (header.number != number) {
     return DamagedError(path, StrCat("its header says that it is segment ", header.number));

@@ -152,13 +152,12 @@ Status ScanWholeSegment(const Segment& segment, uint64_t end, Group next_group, 
     ASSIGN_OR_RETURN(const bool whole, scanner.Next(visit));
     if (!whole) {
       return scanner.Damaged(scanner.offset(), StrCat("group ", scanner.group().value(),
-                                                      " cannot be read, and the "
-                                                      "segment goes on up to offset ",
-                                                      end));
+                                                      " cannot be read, but the segment continues up to offset ", end));
     }
   }
   if (scanner.offset() != end || scanner.group() > next_group) {
-    return scanner.Damaged(scanner.offset(), StrCat("its records do not end at offset ", end));
+    return scanner.Damaged(scanner.offset(), StrCat("its records do not end at offset ", end,
+                                                    ", where the next log segment says that they do"));
   }
   NoteLast(scanner, segment, last);
   return OkStatus();
@@ -197,10 +196,9 @@ StatusOr<TailScan> ScanLastSegment(const Segment& segment, Group watermark, cons
   if (is_clean) return tail;
   ASSIGN_OR_RETURN(const std::optional<uint64_t> other, scanner.OtherGroupBehind());
   if (other.has_value()) {
-    return scanner.Damaged(scanner.offset(), StrCat("group ", scanner.group().value(),
-                                                    " cannot be read, but the log goes on behind "
-                                                    "it, at offset ",
-                                                    *other));
+    return scanner.Damaged(
+        scanner.offset(),
+        StrCat("group ", scanner.group().value(), " cannot be read, but valid records follow it, at offset ", *other));
   }
   RARE_CASE("a torn write was cut off at start");
   tail.torn = true;

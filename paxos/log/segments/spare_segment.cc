@@ -55,7 +55,7 @@ std::function<void()> SpareSegment::TakeWork(uint64_t needed) {
   return [making = making_, &files = files_, path = path_, piece_bytes] {
     if (const Status written = making->WritePiece(files, path, piece_bytes); !written.ok()) {
       // After a failed sync nobody knows what the file holds.
-      LOG(WARNING) << "no segment can be made ahead, so the log will grow as it is written: " << written;
+      LOG(WARNING) << "cannot preallocate a log segment, so syncs will be slower: " << written;
       making->has_failed = true;
       making->file.reset();
       if (files.Exists(path)) static_cast<void>(files.Remove(path));
@@ -114,7 +114,7 @@ std::function<void()> SpareSegment::TakeRemoval(bool may_keep) {
   unused_.pop_back();
   return [&files = files_, path = std::move(path)] {
     const Status removed = files.Remove(path);
-    LOG_IF(WARNING, !removed.ok()) << "a trimmed segment stays until the next start: " << removed;
+    LOG_IF(WARNING, !removed.ok()) << "cannot delete a trimmed log segment; the next start will try again: " << removed;
   };
 }
 

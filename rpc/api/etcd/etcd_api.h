@@ -13,6 +13,7 @@
 #include "rpc/api/etcd/conversions.h"
 #include "rpc/api/etcd/count_cache.h"
 #include "rpc/api/etcd/errors.h"
+#include "rpc/api/etcd/read_choice.h"
 #include "rpc/common/read_token.h"
 #include "rpc/service/admin/admin_gate.h"
 #include "rpc/service/auth/auth_service.h"
@@ -69,13 +70,25 @@ class EtcdApi : public ApiParts, public AdminParts {
     call.Finish();
   }
 
-  // A serializable read sees the writes that this node has acknowledged, unless the node cannot get them.
+  // The call's metadata overrides `is_serializable`. If it is malformed, fails the call and returns false.
   template <typename Request>
-  void SetReadMode(bool is_serializable, Request& request) const {
-    if (!is_serializable) return;
-    if (kv.NewestRevision() == machine.state().revision) return request.set_read(v1::READ_MODE_STALE);
-    request.set_read(v1::READ_MODE_AT_LEAST);
-    request.mutable_freshness()->set_at_least(ReadToken{kv.leadership().ClusterTag(), kv.NewestRevision()}.Encode());
+  [[nodiscard]] bool SetReadMode(CallBase& call, bool is_serializable, Request& request) const {
+    if (const std::string chosen = call.Identity().read_mode; !chosen.empty()) {
+      const std::optional<ReadChoice> choice = ParseReadChoice(chosen, kv.leadership().ClusterTag());
+      if (!choice.has_value()) {
+        call.Fail(Verbatim(absl::StatusCode::kInvalidArgument, kReadChoiceError));
+        return false;
+      }
+      request.set_read(choice->mode);
+      *request.mutable_freshness() = choice->freshness;
+    } else if (is_serializable && kv.NewestRevision() == machine.state().revision) {
+      request.set_read(v1::READ_MODE_STALE);
+    } else if (is_serializable) {
+      // The read sees the writes that this node has acknowledged, unless the node cannot get them.
+      request.set_read(v1::READ_MODE_AT_LEAST);
+      request.mutable_freshness()->set_at_least(ReadToken{kv.leadership().ClusterTag(), kv.NewestRevision()}.Encode());
+    }
+    return true;
   }
 
   // When a call stops waiting for memory.

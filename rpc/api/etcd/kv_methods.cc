@@ -35,7 +35,7 @@ void ServeRange(EtcdApi& api, const LargeCallPtr<pb::RangeRequest, pb::RangeResp
   }
   v1::GetRequest get;
   get.set_allocated_key(request.release_key());
-  api.SetReadMode(request.serializable(), get);
+  if (!api.SetReadMode(*call, request.serializable(), get)) return;
   api.kv.Serve(MakeSubCall<v1::GetResponse>(call, std::move(get), [&api, &own = *call](v1::GetResponse& native) {
     Convert(own.request(), native, own.response());
     api.Finish(own, native.header().revision());

@@ -164,9 +164,9 @@ std::optional<v1::RangeRequest> NativeRangeOf(EtcdApi& api, CallBase& call, cons
   v1::RangeRequest range;
   CopyBounds(request, range);
   range.set_revision(std::max<int64_t>(request.revision(), 0));
-  api.SetReadMode(request.serializable(), range);
-  if (!request.serializable() || range.revision() <= api.kv.NewestRevision() || !api.kv.leadership().MayServe())
-    return range;
+  if (!api.SetReadMode(call, request.serializable(), range)) return std::nullopt;
+  const bool is_serializable = request.serializable() && call.Identity().read_mode.empty();
+  if (!is_serializable || range.revision() <= api.kv.NewestRevision() || !api.kv.leadership().MayServe()) return range;
   call.Fail(ErrorFor(v1::ErrorDetail::REASON_FUTURE_REVISION));
   return std::nullopt;
 }

@@ -127,7 +127,8 @@ class TxnQuery : public std::enable_shared_from_this<TxnQuery> {
     v1::TxnRequest native;
     ConvertTxn(may_repeat ? copy : call_->request(), native);
     if (may_repeat && shape_.writes) native.set_keys_max(kFirstBudgetKeys);
-    api_.SetReadMode(!shape_.writes && shape_.reads > 0 && shape_.serializable_reads == shape_.reads, native);
+    const bool is_serializable = shape_.reads > 0 && shape_.serializable_reads == shape_.reads;
+    if (!shape_.writes && !api_.SetReadMode(*call_, is_serializable, native)) return;
     const auto on_failure = [self = shared_from_this(), may_repeat](const Failure& failure) {
       self->is_second_attempt_ = may_repeat && failure.detail.reason() == v1::ErrorDetail::REASON_OVER_BUDGET;
       self->is_second_attempt_ ? self->Send() : self->call_->Fail(failure);

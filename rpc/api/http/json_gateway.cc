@@ -9,6 +9,7 @@
 #include <grpcpp/impl/codegen/proto_utils.h>
 #include <nlohmann/json.hpp>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "rpc/api/etcd/version.h"
@@ -54,6 +55,9 @@ class JsonGateway::Exchange final : public HttpExchange, public std::enable_shar
     context_.AddMetadata(kGatewayTokenKey,
                          std::string(absl::StripPrefix(request.authorization, "Bearer ").substr(0, kTokenBytesMax)));
     if (request.requires_leader) context_.AddMetadata("hasleader", "true");
+    // gRPC aborts on metadata that is not printable ASCII.
+    if (!request.read_mode.empty())
+      context_.AddMetadata(kReadModeKey, absl::CHexEscape(request.read_mode.substr(0, 64)));
     call_ = gateway_.stub_.PrepareCall(&context_, route_.method->path, gateway_.loop_.queue());
     call_->StartCall(Then(&Exchange::OnStarted));
   }

@@ -93,9 +93,9 @@ void KvApi::OnPipelined(const std::shared_ptr<PipelineService::Pipeline>& pipeli
         pipeline, wire.id(), timing, method.In(wire), std::move(place), *pipelined_metrics_[method.kRequestCase])));
   });
   if (is_known) return;
-  PipelineService::Refuse(
-      *pipeline, wire.id(),
-      NotExecuted(absl::StatusCode::kUnimplemented, "the pipelined request is of no kind known here"));
+  PipelineService::Refuse(*pipeline, wire.id(),
+                          NotExecuted(absl::StatusCode::kUnimplemented,
+                                      "the pipelined request is empty, or of a kind that this version does not know"));
 }
 
 void KvApi::ClosePipelines() {

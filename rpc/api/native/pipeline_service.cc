@@ -75,9 +75,11 @@ class PipelineService::Pipeline final : public Stream<v1::RequestBatch, v1::Resp
   void CutOff() {
     RARE_CASE("a pipeline was cut off for what its client has sent");
     const std::string caller = connection().CutOff();
-    LOG_EVERY_T(WARNING, 1) << "the connection from " << caller << " is reset: requests from that host which are "
-                            << "unfinished or wait to be served leave no room for more";
-    Abort(OutcomeUnknown(absl::StatusCode::kResourceExhausted, "too many requests of this client wait to be served"));
+    LOG_EVERY_T(WARNING, 1) << "the connection from " << caller
+                            << " is reset: that host's incomplete and queued requests "
+                            << "have filled its request buffer";
+    Abort(OutcomeUnknown(absl::StatusCode::kResourceExhausted,
+                         "too many requests of this client are queued; send fewer at a time"));
   }
 
   void ServeBatch() {
@@ -109,9 +111,11 @@ class PipelineService::Pipeline final : public Stream<v1::RequestBatch, v1::Resp
   }
 
   void Reject() {
-    Abort(OutcomeUnknown(absl::StatusCode::kInvalidArgument,
-                         StrCat("what was sent is no decree.v1.RequestBatch, or one of its requests has more than ",
-                                kRequestFieldsMax, " fields, and a transaction ", kTransactionFieldsMax)));
+    Abort(OutcomeUnknown(
+        absl::StatusCode::kInvalidArgument,
+        StrCat(
+            "the message is not a valid decree.v1.RequestBatch, or a request in it has too many fields; the limit is ",
+            kRequestFieldsMax, ", and for a transaction ", kTransactionFieldsMax)));
   }
 
   // ---- What it may wait for; then it goes on with ServeOn ----

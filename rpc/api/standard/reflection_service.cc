@@ -62,7 +62,7 @@ Response AnswerTo(const Request& request, const std::set<std::string>& services)
     return response;
   }
   response.mutable_error_response()->set_error_code(grpc::StatusCode::NOT_FOUND);
-  response.mutable_error_response()->set_error_message("there is no such thing here");
+  response.mutable_error_response()->set_error_message("the requested file or symbol is unknown");
   return response;
 }
 

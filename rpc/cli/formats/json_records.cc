@@ -30,7 +30,7 @@ class JsonText final : public std::streambuf {
   int_type underflow() override {
     constexpr size_t kPieceBytes = 64 << 10;
     if (token_bytes_ > kJsonTokenBytesMax + kPieceBytes)
-      status_.Update(absl::InvalidArgumentError("it has more bytes than any key and value can have"));
+      status_.Update(absl::InvalidArgumentError("the record exceeds the size limits of a key and a value"));
     while (status_.ok() && next_ == line_.size()) {
       StatusOr<std::optional<TextLine>> line = text_.Next();
       status_ = line.status();
@@ -123,7 +123,7 @@ class JsonHandler final : public nlohmann::json_sax<nlohmann::json> {
     return status_.ok();
   }
   bool start_array(size_t /*size*/) override {
-    return IsInList() ? Reject("it is not an object")
+    return IsInList() ? Reject("the record is not an object")
                       : Open(path_ == "{" && name_ == "kvs" && !record_.HasKey() ? 'K' : '[');
   }
   bool end_array() override {
@@ -156,14 +156,14 @@ class JsonHandler final : public nlohmann::json_sax<nlohmann::json> {
   }
 
   bool Scalar(std::string text) {
-    if (path_.empty() || IsInList()) return Reject("it is not an object");
+    if (path_.empty() || IsInList()) return Reject("the record is not an object");
     if (IsInRecord() && name_ == "session" && !text.empty())
       input_.WarnOnce("the key is a lock with a Consul session, but is imported without one and will not expire");
     if (path_ == "{" && name_ == "more" && text == "true")
       input_.WarnOnce("etcd had more keys than this file; run etcdctl without --limit");
     for (const char* name : {"key", "key_base64", "value", "value_base64", "create_revision", "flags", "lease"}) {
       if (IsInRecord() && name_ == name && !record_.members.emplace(name_, text).second)
-        return Reject(StrCat("it has \"", name_, "\" twice"));
+        return Reject(StrCat("the record has \"", name_, "\" twice"));
     }
     return true;
   }
@@ -189,13 +189,13 @@ class JsonHandler final : public nlohmann::json_sax<nlohmann::json> {
   Status AddRecord() {
     if (!record_.HasKey()) {
       return absl::InvalidArgumentError(
-          "it has no \"key\"; to import an object that maps keys to values, pipe it through jq 'to_entries[]'");
+          "the record has no \"key\"; to import an object that maps keys to values, pipe it through jq 'to_entries[]'");
     }
     const std::string& format = input_.options.format;
     if (format.empty()) RETURN_IF_ERROR(DetectFormat());
     const bool has_value = record_.Has("value") || record_.Has("value_base64");
     // Only etcd leaves out an empty value.
-    if (!has_value && format != "etcd") return absl::InvalidArgumentError("it has no \"value\"");
+    if (!has_value && format != "etcd") return absl::InvalidArgumentError("the record has no \"value\"");
     has_values_ = has_values_ || has_value;
     const auto is_set = [this](const char* name) { return !record_.Get(name).empty() && record_.Get(name) != "0"; };
     if (is_set("lease")) {

@@ -18,7 +18,7 @@ namespace {
 constexpr uint64_t kTitleRowsMax = 8;
 constexpr size_t kColumnsMax = 16'384;
 constexpr char kNoEscapesFlags[] = "--format csv --separator '\\t' keeps backslashes";
-constexpr char kRowTooLong[] = "it has more bytes than any key and value can have";
+constexpr char kRowTooLong[] = "the record exceeds the size limits of a key and a value";
 constexpr char kExtraColumnFlags[] =
     "--extra-columns drop ignores them, and --extra-columns keep adds them to the value";
 
@@ -95,10 +95,11 @@ class Table {
       input_.WarnOnce("the columns seem to be swapped; the first one is imported as the key");
     if (rows_ > 1 && IsColumnName(key, {"key", "name"}) && IsColumnName(value, {"value"}))
       input_.WarnOnce(
-          "it looks like a header row below a title; all are imported as keys, unless --from-line skips them");
+          "the line looks like a header row below a title; all are imported as keys, unless --from-line skips them");
     if (rows_ == 1 && value.empty() && (key.find(' ') != std::string_view::npos || IsCapitalized(key)))
       input_.WarnOnce(
-          "it looks like a title, but is imported as a key; --header skips it, and --no-header silences this warning");
+          "the line looks like a title, but is imported as a key; --header skips it, and --no-header silences this "
+          "warning");
     // A header of words that are not known as column names shows by its contrast with the next row.
     const bool is_words = IsCapitalized(key) && IsCapitalized(value);
     if (rows_ == 1) may_have_header_ = is_words && input_.warned.empty();
@@ -117,10 +118,10 @@ class Table {
         IsColumnName(key, {"key", "name", "setting", "parameter", "property", "variable", "option", "field"});
     if (!may_name_key && !IsColumnName(value, {"value"}) && !(names_key && names_value)) return false;
     const bool skips = !is_literal_ && names_key && names_value;
-    input_.WarnOnce(!skips ? "it looks like a header row, but is imported as a key; --header skips it, and "
-                             "--no-header silences this warning"
-                           : "it is skipped as a header row; --no-header imports it, and --header silences this "
-                             "warning");
+    input_.WarnOnce(
+        !skips ? "the line looks like a header row, but is imported as a key; --header skips it, and --no-header "
+                 "silences this warning"
+               : "the line is skipped as a header row; --no-header imports it, and --header silences this warning");
     return skips;
   }
 
@@ -165,15 +166,16 @@ void WarnOfDoubtfulRow(ImportInput& input, std::string_view key, std::string_vie
         "warning");
   } else if (key.find(",\"") != std::string_view::npos || key.find(";\"") != std::string_view::npos) {
     input.WarnOnce(
-        "it looks like CSV, but is split at its tab; --format csv reads it as CSV, and --no-quoted silences "
-        "this warning");
+        "the line looks like CSV, but is split at its tab; --format csv reads it as CSV, and --no-quoted silences this "
+        "warning");
   }
 }
 
 Status MissingSeparator(const std::string& separator) {
-  if (separator != "\t") return absl::InvalidArgumentError(StrCat("it is not of the form KEY", separator, "VALUE"));
+  if (separator != "\t")
+    return absl::InvalidArgumentError(StrCat("the line is not of the form KEY", separator, "VALUE"));
   return absl::InvalidArgumentError(
-      "it is not of the form KEY<TAB>VALUE; for other tables, see --separator; from etcd, import the output of "
+      "the line is not of the form KEY<TAB>VALUE; for other tables, see --separator; from etcd, import the output of "
       "`etcdctl get -w json`, or use `decree mirror`");
 }
 
@@ -197,7 +199,8 @@ struct CsvRows {
   }
 
   Status AddRow() {
-    if (fields.size() > kColumnsMax) return absl::InvalidArgumentError(StrCat("it has over ", kColumnsMax, " columns"));
+    if (fields.size() > kColumnsMax)
+      return absl::InvalidArgumentError(StrCat("the line has over ", kColumnsMax, " columns"));
     if (std::ranges::all_of(fields, IsBlank)) return OkStatus();
     if (fields.size() < 2) return MissingSeparator(input.options.separator);
     std::string extra;

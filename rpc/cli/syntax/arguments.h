@@ -13,13 +13,14 @@
 #include "paxos/base/time.h"
 #include "rpc/cli/commands.h"
 #include "rpc/cli/export.h"
+#include "rpc/cli/node_answers.h"
 #include "rpc/common/options/password_input.h"
 
 namespace decree::rpc::cli {
 
 // The parsed command line.
 struct Arguments {
-  std::vector<std::string> endpoints{"127.0.0.1:7001", "127.0.0.1:7002", "127.0.0.1:7003"};
+  std::vector<std::string> endpoints = kDefaultEndpoints;
   Duration timeout = Seconds(5);
   std::optional<Duration> usual_timeout;  // the command's own default, if it has one
   std::string prefer;

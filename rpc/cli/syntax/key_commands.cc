@@ -32,8 +32,8 @@ Number ParseDecimal(const std::string& option, const std::string& text) {
   const std::from_chars_result parsed = std::from_chars(text.data() + (has_plus ? 1 : 0), end, number);
   if (parsed.ec == std::errc() && parsed.ptr == end) return number;
   using Limits = std::numeric_limits<Number>;
-  throw CLI::ValidationError(option,
-                             StrCat("\"", text, "\" is no whole number from ", Limits::min(), " to ", Limits::max()));
+  throw CLI::ValidationError(
+      option, StrCat("\"", text, "\" is not a whole number from ", Limits::min(), " to ", Limits::max()));
 }
 
 template <typename Number>
@@ -92,9 +92,9 @@ CLI::Option_group* AddExpectation(CLI::App& command, Request& request, const cha
 template <typename Request>
 CLI::Option* AddBounds(CLI::App& command, Request& request) {
   const auto set = [&request](const CLI::results_t& bounds) {
-    if (bounds.size() > 2) throw CLI::ValidationError("--range", "it is given more than once; give one range");
+    if (bounds.size() > 2) throw CLI::ValidationError("--range", "the option is given more than once; give one range");
     if (!bounds.at(1).empty() && bounds.at(1) < bounds.at(0)) {
-      throw CLI::ValidationError("--range", "END comes before FIRST; the lower one is first, also with --reverse");
+      throw CLI::ValidationError("--range", "END comes before FIRST; give the lower bound first, also with --reverse");
     }
     request.set_first(bounds.at(0));
     request.set_end(bounds.at(1));
@@ -285,7 +285,7 @@ void AddDelete(CLI::App& app, Arguments& arguments) {
   del->callback([=, &arguments] {
     const bool is_range = prefix->count() + bounds->count() > 0;
     if ((keys->count() > 0) == is_range) {
-      throw CLI::ValidationError("del", "give either KEY, one or several, or --prefix or --range");
+      throw CLI::ValidationError("del", "give either one or more KEYs, or --prefix or --range");
     }
     // A variable of a script that was left empty must not stand for all keys.
     if (is_range && range->prefix().empty() && range->first().empty() && range->end().empty()) {
@@ -293,7 +293,7 @@ void AddDelete(CLI::App& app, Arguments& arguments) {
     }
     arguments.has_session = is_range || expected->count_all() > 0;
     if (expected->count_all() > 0) {
-      if (keys->count() != 1) throw CLI::ValidationError("del", "an expectation is for exactly one KEY");
+      if (keys->count() != 1) throw CLI::ValidationError("del", "the --expect options need exactly one KEY");
       arguments.key = keys->results().front();
       arguments.run = [=, &arguments](Client& client) {
         return DeleteIfAsExpected(client, arguments.output, Completed(arguments, *compared), arguments.tells_previous);

@@ -20,7 +20,7 @@ class Parser {
     if (words.empty()) return OkStatus();
     if (++statements_ > kStatementsMax) {
       return words.Error(
-          StrCat("there are too many lines; a transaction has up to ", kv::kOperationsMax, " operations"));
+          StrCat("there are too many lines; a transaction may have at most ", kv::kOperationsMax, " operations"));
     }
     RETURN_IF_ERROR(AddStatement(words));
     return words.End();
@@ -45,23 +45,24 @@ class Parser {
     if (words.Take("if")) return AddIf(words);
     if (words.Take("and")) {
       if (open_.empty() || open_.back().has_else || !open_.back().txn->then().empty()) {
-        return words.Error("an and stands right after an if, or after another and");
+        return words.Error("`and` must follow `if` or another `and`");
       }
       return ParseCompare(words, *open_.back().txn->add_compares());
     }
     if (words.Take("else")) {
-      if (open_.empty()) return words.Error("this else has no if");
-      return std::exchange(open_.back().has_else, true) ? words.Error("this else is the second of its if") : OkStatus();
+      if (open_.empty()) return words.Error("`else` has no matching `if`");
+      return std::exchange(open_.back().has_else, true) ? words.Error("the `if` already has an `else`") : OkStatus();
     }
     if (!words.Take("end")) return ParseOperation(words, NextOperation());
-    if (open_.empty()) return words.Error("this end has no if");
+    if (open_.empty()) return words.Error("`end` has no matching `if`");
     open_.pop_back();
     return OkStatus();
   }
 
   Status AddIf(Words& words) {
-    if (open_.size() == kv::kDepthMax) return words.Error(StrCat("a transaction has up to ", kv::kDepthMax, " levels"));
-    open_.push_back({.txn = NextOperation().mutable_txn(), .lacks_end = words.Error("this if has no end")});
+    if (open_.size() == kv::kDepthMax)
+      return words.Error(StrCat("a transaction may nest at most ", kv::kDepthMax, " levels"));
+    open_.push_back({.txn = NextOperation().mutable_txn(), .lacks_end = words.Error("`if` has no matching `end`")});
     return ParseCompare(words, *open_.back().txn->add_compares());
   }
 

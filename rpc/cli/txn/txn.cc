@@ -22,7 +22,7 @@ StatusOr<v1::TxnRequest> ReadTxn(const std::string& file) {
   const StatusOr<std::string> text = ReadTextFile(file, kTextBytesMax);
   if (absl::IsOutOfRange(text.status())) {
     return absl::InvalidArgumentError(
-        StrCat(name, ": it is too long; a transaction has up to ", kv::kTransactionBytesMax, " bytes"));
+        StrCat(name, ": the input is too long; a transaction may have at most ", kv::kTransactionBytesMax, " bytes"));
   }
   if (!text.ok()) return Status(text.status().code(), StrCat(name, ": ", text.status().message()));
   StatusOr<v1::TxnRequest> txn = ParseTxn(*text);
@@ -74,7 +74,8 @@ int Transact(Client& client, const Output& output, const std::string& file, cons
     PrintResults(std::cout, *request, *response);
     std::cout << "revision " << response->header().revision() << '\n';
     if (response->records_omitted()) {
-      std::cerr << "decree: what the keys held is not told, for the node had no room for it, or has it no more\n";
+      std::cerr << "decree: the transaction was executed, but the node omitted the values: its response buffer was "
+                   "full, or they were compacted\n";
     }
   }
   return response->succeeded() ? kDone : kRefused;

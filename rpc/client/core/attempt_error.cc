@@ -64,14 +64,14 @@ AttemptError ReadAttemptError(const AttemptEnd& end, const std::string& endpoint
     case grpc::StatusCode::DEADLINE_EXCEEDED:
       error.is_broken = true;
       error.is_silent = error.was_sent;
-      error.text = StrCat(endpoint, error.was_sent ? " did not answer" : " could not be reached", " within ",
+      error.text = StrCat(endpoint, error.was_sent ? " did not respond" : " could not be reached", " within ",
                           ToMilliseconds(waited), " ms");
       break;
     case grpc::StatusCode::CANCELLED:
       error.is_transient = true;
       error.is_broken = true;
       // Those that we cancel after they were sent do not come here, so the node has ended it half-way.
-      error.text = error.was_sent ? StrCat(endpoint, " has cut the request off")
+      error.text = error.was_sent ? StrCat(endpoint, " aborted the request")
                                   : StrCat(endpoint, " could not be reached within ", ToMilliseconds(waited), " ms");
       break;
     case grpc::StatusCode::UNIMPLEMENTED:
@@ -82,7 +82,7 @@ AttemptError ReadAttemptError(const AttemptEnd& end, const std::string& endpoint
       break;
     case grpc::StatusCode::RESOURCE_EXHAUSTED:
       // gRPC would also refuse a message that is too large, but `ClientCore` sends none.
-      error.text = StrCat(endpoint, " had no memory left for the request, and has cut it off");
+      error.text = StrCat(endpoint, " ran out of memory for requests, and aborted this one");
       break;
     default:
       // gRPC itself refused the request, here or at the node, and would do so again.
@@ -103,7 +103,7 @@ Status MakeRequestError(const AttemptError& error, const RequestEnd& request) {
   const bool is_unknown = (request.is_write || request.changes_cluster) && request.may_have_run;
   if (request.is_write) text.append(is_unknown ? kMayHappen : kNotCarriedOut);
   if (request.changes_cluster && is_unknown) text.append("; the request may have been executed");
-  Status status(error.code, StrCat(request.what, ": ", text));
+  Status status(error.code, std::string_view(request.what).empty() ? text : StrCat(request.what, ": ", text));
   detail.clear_verdict_bytes();
   detail.set_outcome(is_unknown ? v1::ErrorDetail::OUTCOME_UNKNOWN : v1::ErrorDetail::OUTCOME_NOT_EXECUTED);
   // The caller's next request will have another number.

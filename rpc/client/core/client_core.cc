@@ -176,7 +176,7 @@ AttemptError ClientCore::Diagnose(const Operation& operation, Time now) {
     signs.unanswered_since = std::min(signs.unanswered_since, std::max(operation.sent_at, signs.heard_at));
     if (signs.heard_at > now - waited / 2) {
       error.is_broken = error.is_silent = false;
-      error.text = StrCat(address, " is busy, and has not come to the request within ", ToMilliseconds(waited), " ms");
+      error.text = StrCat(address, " is busy, and did not start the request within ", ToMilliseconds(waited), " ms");
     } else if (now - signs.unanswered_since < std::min({kShareMin, options_.timeout, options_.attempt_timeout}) / 2) {
       // One caller's haste must not send all other requests elsewhere.
       return error;

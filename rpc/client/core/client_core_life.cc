@@ -117,12 +117,12 @@ std::optional<AttemptError> ClientCore::WhyNotAdmit(const Operation& operation, 
   // gRPC would refuse it without saying whether it was carried out.
   if (operation.bytes > kRequestBytesMax) {
     return LocalError(absl::StatusCode::kInvalidArgument,
-                      StrCat("the request takes ", operation.bytes, " bytes, more than the ", kRequestBytesMax,
-                             " that any may; a value has 1.5 MiB at most"));
+                      StrCat("the request has ", operation.bytes, " bytes; the limit is ", kRequestBytesMax,
+                             ", and a value may have at most 1.5 MiB"));
   }
   if (HasRoomFor(operation)) return std::nullopt;
   return LocalError(absl::StatusCode::kResourceExhausted,
-                    StrCat("requests of ", pending_bytes_, " bytes wait for an answer, and pending_bytes_max is ",
+                    StrCat("requests of ", pending_bytes_, " bytes are in flight, and pending_bytes_max is ",
                            options_.pending_bytes_max));
 }
 

@@ -98,7 +98,7 @@ AttemptError ClientCore::WhyNoSession() const {
   }
   return why_no_session_.value_or(
       LocalError(absl::StatusCode::kDeadlineExceeded,
-                 StrCat(open.name, ": ", endpoints_.address(open.endpoint), " has not answered")));
+                 StrCat(open.name, ": ", endpoints_.address(open.endpoint), " has not responded")));
 }
 
 void ClientCore::OnWaitedForSession(uint64_t id) {

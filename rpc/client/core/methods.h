@@ -74,7 +74,7 @@ struct MethodOf<v1::PutIfAbsentRequest> : Method<&v1::KV::Stub::PrepareAsyncPutI
 };
 template <>
 struct MethodOf<v1::AddRequest> : Method<&v1::KV::Stub::PrepareAsyncAdd> {
-  static constexpr char kName[] = "add";
+  static constexpr char kName[] = "increment";
 };
 template <>
 struct MethodOf<v1::MaxRequest> : Method<&v1::KV::Stub::PrepareAsyncMax> {
@@ -102,7 +102,7 @@ struct MethodOf<v1::GetRequest> : Method<&v1::KV::Stub::PrepareAsyncGet> {
 };
 template <>
 struct MethodOf<v1::RangeRequest> : Method<&v1::KV::Stub::PrepareAsyncRange> {
-  static constexpr char kName[] = "range";
+  static constexpr char kName[] = "list";
 };
 template <>
 struct MethodOf<v1::GrantLeaseRequest> : Method<&v1::Leases::Stub::PrepareAsyncGrant> {
@@ -151,7 +151,7 @@ struct MethodOf<v1::TransferLeadershipRequest> : Method<&v1::Admin::Stub::Prepar
 };
 template <>
 struct MethodOf<v1::ChangeMembersRequest> : Method<&v1::Admin::Stub::PrepareAsyncChangeMembers> {
-  static constexpr char kName[] = "change of the members";
+  static constexpr char kName[] = "change the members";
   static constexpr auto kKind = Operation::Kind::kRepeatable;
 };
 template <>
@@ -184,7 +184,7 @@ struct MethodOf<v1::ReadBackupRequest> : Method<&v1::Admin::Stub::PrepareAsyncRe
 };
 template <>
 struct MethodOf<v1::NodeStatusRequest> : Method<&v1::Admin::Stub::PrepareAsyncNodeStatus> {
-  static constexpr char kName[] = "status";
+  static constexpr char kName[] = "";  // Its errors describe the node, and need no prefix.
 };
 
 // Sets those header fields that the request has.
@@ -265,7 +265,7 @@ class MethodOperation : public Operation {
     if (!status.ok()) return done_(status);
     if constexpr (requires { response_.header().token(); }) seen.Observe(response_.header());
     if constexpr (std::is_same_v<Response, v1::RangeResponse>) {
-      if (!IsWellFormed(response_)) return done_(absl::InternalError("range: the node's page is malformed"));
+      if (!IsWellFormed(response_)) return done_(absl::InternalError("list: the node's page is malformed"));
     }
     done_(std::move(response_));
   }
@@ -366,9 +366,10 @@ class PipelinedOperation final : public MethodOperation<Method>, private Pipelin
 
   void OnAnswer(v1::PipelinedResponse& answer) override {
     if (!Fields::IsIn(answer)) {
-      return this->EndAttempt({.status = {grpc::StatusCode::INTERNAL, "the node's answer is of another kind"},
-                               .detail = {},
-                               .was_sent = true});
+      return this->EndAttempt(
+          {.status = {grpc::StatusCode::INTERNAL, "the node's response is for another kind of request"},
+           .detail = {},
+           .was_sent = true});
     }
     this->response_.Swap(&Fields::In(answer));
     this->EndAttempt({});

@@ -109,7 +109,7 @@ void Pipeline::Expire() {
   }
   if (next != kTimeNever) expire_at_(next);
   for (Request* const request : expired) {
-    request->OnFailure({.status = grpc::Status(grpc::StatusCode::DEADLINE_EXCEEDED, "no answer in time"),
+    request->OnFailure({.status = grpc::Status(grpc::StatusCode::DEADLINE_EXCEEDED, "no response in time"),
                         .detail = {},
                         .was_sent = request->was_sent_});
   }
@@ -211,7 +211,7 @@ void Pipeline::OnFinished(bool) {
     context_.reset();
   }
   // A stream that ends without an error counts as broken.
-  if (status_.ok()) status_ = grpc::Status(grpc::StatusCode::UNAVAILABLE, "the node has ended the stream");
+  if (status_.ok()) status_ = grpc::Status(grpc::StatusCode::UNAVAILABLE, "the node closed the stream");
   FailAll({.status = status_, .detail = std::move(detail), .was_sent = false});
   const std::lock_guard lock(mutex_);
   state_ = State::kClosed;

@@ -43,7 +43,9 @@ Status BackupFileWriter::Write(const v1::BackupBlock& block) {
   if (block.has_head()) {
     if (bytes_ > 0 && !file_->CanKeep()) {
       has_failed_ = true;
-      return absl::AbortedError("a backup that does not go to a regular file cannot begin anew");
+      return absl::AbortedError(
+          "the backup was interrupted, and cannot restart because its output is not a regular file; run the command "
+          "again");
     }
     RETURN_IF_ERROR(file_->Keep(0));
     framing_ = {};
@@ -86,12 +88,12 @@ StatusOr<std::unique_ptr<BackupFileReader>> BackupFileReader::Open(const std::st
   if (magic != BackupFraming::kMagic && magic != BackupFraming::kMagicWithLeases &&
       magic != BackupFraming::kMagicWithUsers) {
     return absl::FailedPreconditionError(StrCat(path,
-                                                ": this is no backup that this version reads; `decree backup` writes "
-                                                "them. To copy from etcd, use `decree mirror`"));
+                                                ": the file is not a backup that this version can read; create one "
+                                                "with `decree backup`. To copy from etcd, use `decree mirror`"));
   }
   reader->bytes_ = magic.size();
   ASSIGN_OR_RETURN(v1::BackupBlock first, reader->ReadBlock());
-  if (!first.has_head()) return reader->Damaged("it does not begin with a head");
+  if (!first.has_head()) return reader->Damaged("its header is missing");
   reader->head_ = std::move(*first.mutable_head());
   return reader;
 }
@@ -103,7 +105,7 @@ StatusOr<std::optional<v1::BackupChanges>> BackupFileReader::Next() {
     return std::optional(std::move(*block.mutable_changes()));
   }
   if (!block.has_end() || block.end().changes() != changes_) return Damaged("changes are missing");
-  if (!IsAtEnd()) return Damaged("something follows its end");
+  if (!IsAtEnd()) return Damaged("data follows its end marker");
   return std::optional<v1::BackupChanges>();
 }
 
@@ -122,21 +124,21 @@ StatusOr<v1::BackupBlock> BackupFileReader::ReadBlock() {
   ByteReader reader(frame);
   const uint32_t size = reader.U32();
   const uint64_t checksum = reader.U64();
-  if (!in_->good()) return Damaged("the file is cut short");
+  if (!in_->good()) return Damaged("the file is truncated");
   if (size > kBlockBytesMax) return Damaged("a block has an impossible length");
   std::string bytes(size, '\0');
   in_->read(bytes.data(), size);
-  if (!in_->good()) return Damaged("the file is cut short");
+  if (!in_->good()) return Damaged("the file is truncated");
   framing_.Frame(bytes);
   v1::BackupBlock block;
-  if (framing_.checksum() != checksum || !block.ParseFromString(bytes)) return Damaged("a checksum does not fit");
+  if (framing_.checksum() != checksum || !block.ParseFromString(bytes)) return Damaged("a checksum does not match");
   bytes_ += kFrameBytes + size;
   return block;
 }
 
 Status BackupFileReader::Damaged(std::string_view what) const {
   return absl::DataLossError(
-      StrCat(path_, ": the backup is damaged behind byte ", bytes_, ": ", std::string(what), ". Take another"));
+      StrCat(path_, ": the backup is damaged after byte ", bytes_, ": ", std::string(what), ". Use another backup"));
 }
 
 }  // namespace decree::rpc

@@ -66,9 +66,8 @@ StatusOr<std::unique_ptr<PartFile>> PartFile::Open(const std::string& file) {
   // Whoever had the lock may have renamed the file meanwhile.
   if (flock(fileno(out), LOCK_EX | LOCK_NB) != 0 || fstat(fileno(out), &locked) != 0 ||
       stat(path.c_str(), &present) != 0 || locked.st_ino != present.st_ino) {
-    return absl::FailedPreconditionError(StrCat(path,
-                                                " is being written by another command; wait until that one has "
-                                                "ended, or give another file"));
+    return absl::FailedPreconditionError(
+        StrCat(path, " is being written by another command; wait until that one has finished, or give another file"));
   }
   writer->is_own_part_ = true;
   return writer;
@@ -76,7 +75,7 @@ StatusOr<std::unique_ptr<PartFile>> PartFile::Open(const std::string& file) {
 
 Status PartFile::Keep(uint64_t bytes) {
   if (final_path_.empty() || ftruncate(fileno(out_), static_cast<off_t>(bytes)) == 0) return OkStatus();
-  return Error("cannot be cut");
+  return Error("cannot be truncated");
 }
 
 PartFile::~PartFile() {

@@ -2,6 +2,7 @@
 add_library(decree_options STATIC
   arguments.cc
   checks.cc
+  habits.cc
   help_format.cc
   layered_options.cc
   password_input.cc

@@ -16,6 +16,7 @@
 
 #include "absl/strings/ascii.h"
 #include "rpc/common/options/checks.h"
+#include "rpc/common/options/habits.h"
 #include "rpc/common/options/help_format.h"
 
 namespace decree::rpc {
@@ -107,13 +108,21 @@ class Arrangement {
         return OkStatus();
       }
       if (word != "help" || !commands_.empty())
-        return Wrong(StrCat("there is no command ", word, DidYouMean(word, names)));
+        return Wrong(StrCat("there is no command ", word, PointerOr(word, DidYouMean(word, names))));
       asks_for_help_ = true;
       return OkStatus();
     }
     words_.push_back(word);
     if (asks_for_help_ || words_.size() <= WordsMax()) return OkStatus();
-    return Wrong(StrCat("\"", word, "\" is one word too many; what has a space in it must be quoted"));
+    return Wrong(
+        StrCat("\"", word, "\" is one argument too many", PointerOr("*", "; quote an argument that contains spaces")));
+  }
+
+  std::string PointerOr(const std::string& word, const std::string& otherwise) const {
+    std::string typed = app_->get_name();
+    for (const std::string& command : commands_) typed += ' ' + command;
+    const std::string pointer = PointerForHabit(StrCat(typed, " ", word));
+    return pointer.empty() ? otherwise : pointer;
   }
 
   size_t WordsMax() const {
@@ -168,12 +177,14 @@ class Arrangement {
     std::vector<std::string> names;
     for (const CLI::App* app = command_; app != nullptr; app = app->get_parent()) {
       for (const CLI::Option* const option : app->get_options()) {
+        if (option->get_group().empty()) continue;  // deprecated, or defined only to be rejected
         for (const std::string& known : option->get_lnames()) names.push_back("--" + known);
       }
     }
     const bool is_before_command = command_ == app_ && !NamesOfCommands(*app_).empty();
-    return StrCat("there is no option ", name, is_before_command ? " before a command" : "", DidYouMean(name, names),
-                  words_.size() < WordsMax() ? " (if it is no option, write -- before it)" : "");
+    return StrCat("there is no option ", name, is_before_command ? " before a command" : "",
+                  PointerOr(name, DidYouMean(name, names)),
+                  words_.size() < WordsMax() ? " (if it is an argument, write -- before it)" : "");
   }
 
   const CLI::App* const app_;
@@ -304,7 +315,7 @@ void OpenStandardFiles() {
 int FinishOutput(const std::string& program, int exit_code) {
   if (std::cout.flush() || IsNobodyReading(STDOUT_FILENO)) return exit_code;
   std::cerr << program << ": standard output cannot be written; is its disk full?"
-            << (exit_code == 0 ? " All else was done" : "") << '\n';
+            << (exit_code == 0 ? " The command itself succeeded" : "") << '\n';
   return exit_code == 0 ? 1 : exit_code;
 }
 

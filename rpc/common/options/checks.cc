@@ -27,10 +27,10 @@ CLI::Validator QuantityBetween(Quantity low, Quantity high, StatusOr<Quantity> (
   const std::string range = StrCat(format(low), " to ", format(high));
   const auto check = [=](const std::string& text) -> std::string {
     const StatusOr<Quantity> parsed = parse(text);
-    if (!parsed.ok()) return StrCat(std::string(parsed.status().message()), "; allowed is ", range);
+    if (!parsed.ok()) return StrCat(std::string(parsed.status().message()), "; it must be ", range);
     // What a number without a unit means may be the surprise.
     const std::string meant = format(*parsed) == text ? "" : StrCat(", which is ", format(*parsed), ",");
-    if (*parsed < low || *parsed > high) return StrCat(text, meant, " is not allowed; allowed is ", range);
+    if (*parsed < low || *parsed > high) return StrCat(text, meant, " is not allowed; it must be ", range);
     return {};
   };
   return {check, range};
@@ -56,11 +56,11 @@ CLI::Validator WholeNumber(int64_t low, int64_t high, const std::string& range) 
       [low, high, range](const std::string& text) -> std::string {
         int64_t value = 0;
         const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-        if (error == std::errc::result_out_of_range) return StrCat(text, " is too large; allowed is ", range);
+        if (error == std::errc::result_out_of_range) return StrCat(text, " is too large; it must be ", range);
         if (error != std::errc() || end != text.data() + text.size()) {
-          return StrCat("\"", text, "\" is not a whole number; allowed is ", range);
+          return StrCat("\"", text, "\" is not a whole number; it must be ", range);
         }
-        if (value < low || value > high) return StrCat(text, " is not allowed; allowed is ", range);
+        if (value < low || value > high) return StrCat(text, " is not allowed; it must be ", range);
         return {};
       },
       range);
@@ -76,7 +76,7 @@ CLI::Validator OneOf(const std::vector<std::string>& allowed) {
   return CLI::Validator(
       [allowed](const std::string& text) -> std::string {
         if (std::find(allowed.begin(), allowed.end(), text) != allowed.end()) return {};
-        return StrCat("\"", text, "\" is not allowed; allowed is ", ListOf(allowed));
+        return StrCat("\"", text, "\" is not allowed; it must be ", ListOf(allowed));
       },
       ListOf(allowed));
 }
@@ -85,9 +85,14 @@ CLI::Validator Address() {
   return CLI::Validator([](const std::string& text) { return AddressProblem(text); }, kAddressForm);
 }
 
+CLI::Validator Endpoint() {
+  return CLI::Validator([](const std::string& text) { return AddressProblem(EndpointAddress(text)); }, kAddressForm);
+}
+
 CLI::Option* OnlyOnce(CLI::Option* option) {
   const auto check = [option](const std::string& value) -> std::string {
-    return value == option->results().front() ? "" : "it is given more than once; give one value for each command";
+    return value == option->results().front() ? ""
+                                              : "the option is given more than once; give one value for each command";
   };
   return option->check(CLI::Validator(check, ""));
 }
@@ -96,7 +101,7 @@ CLI::Option* AddNode(CLI::App& app, const std::string& name, uint32_t& node, con
   const auto take_number = [](std::string& text) -> std::string {
     std::string number = text.substr(text.starts_with('n') ? 1 : 0);
     if (!Between(1, UINT32_MAX)(number).empty()) {
-      return StrCat("\"", text, "\" is no node; give its name or number, such as n2 or 2");
+      return StrCat("\"", text, "\" is not a node; give its name or number, such as n2 or 2");
     }
     text = number.substr(number.find_first_not_of('0'));
     return {};

@@ -20,6 +20,8 @@ CLI::Validator OneOf(const std::vector<std::string>& allowed);
 // An address that can be called (host_port.h).
 inline constexpr char kAddressForm[] = "HOST:PORT";
 CLI::Validator Address();
+// An address, or an http:// or https:// URL.
+CLI::Validator Endpoint();
 // Rejects different values for an option of which dropping one would change which keys are written.
 CLI::Option* OnlyOnce(CLI::Option* option);
 // The number of a node, or its name as `decree status` has it: 2 or n2.

@@ -145,7 +145,7 @@ Status LayeredOptions::CheckEnvironment() const {
     } else if (entry.option->get_items_expected_max() > 1) {
       // An empty variable counts as none. For a list that would be a surprise: the program would use another one.
       return absl::InvalidArgumentError(
-          StrCat(variable, " is set in the environment, and empty; unset it, or name one at least"));
+          StrCat(variable, " is set in the environment, but empty; unset it, or give at least one value"));
     }
   }
   return OkStatus();
@@ -163,7 +163,7 @@ Status LayeredOptions::ReadFile() {
     const Entry* const entry = Find(setting.name);
     if (entry == nullptr) {
       return absl::InvalidArgumentError(
-          StrCat(file_, ", line ", setting.line, ": ", setting.name, " is no option; --help lists them all"));
+          StrCat(file_, ", line ", setting.line, ": ", setting.name, " is not an option; --help lists them all"));
     }
     // It counts as none, like an empty variable; an empty list would be a surprise here, too.
     const bool is_list = entry->option->get_items_expected_max() > 1;
@@ -172,7 +172,7 @@ Status LayeredOptions::ReadFile() {
     if (entry->option->count() > 0) continue;  // a flag or the environment takes precedence
     if (setting.values.size() != 1 && !is_list) {
       return absl::InvalidArgumentError(
-          StrCat(file_, ", line ", setting.line, ": ", setting.name, " takes one value, and no array"));
+          StrCat(file_, ", line ", setting.line, ": ", setting.name, " takes one value, not an array"));
     }
     entry->option->add_result(setting.values);
     entry->option->run_callback();
@@ -264,16 +264,14 @@ std::string LayeredOptions::SourceOf(const Entry& entry) const {
     case Layer::kDefault:
       break;
   }
-  return "not set, and has its default";
+  return "not set, so its default applies";
 }
 
 int LayeredOptions::Refuse(std::string_view text, std::ostream& err) const {
   err << app_.get_name() << ": " << text << '\n';
-  const std::vector<std::string> at_fault = NamedIn(text.substr(0, text.find(';')));
   for (const std::string& name : NamedIn(text)) {
     const Entry* const entry = Find(name);
-    // Advice follows the semicolon, and may name an option that nobody has thought of.
-    if (entry == nullptr || (entry->option->count() == 0 && std::ranges::count(at_fault, name) == 0)) continue;
+    if (entry == nullptr || entry->option->count() == 0) continue;
     err << "  --" << name << " is " << SourceOf(*entry) << '\n';
   }
   return kWrongUsage;

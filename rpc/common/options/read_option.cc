@@ -27,18 +27,19 @@ StatusOr<ReadOptions> ParseRead(const std::string& text, TokenFrom token_from) {
   const std::string argument = text.substr(text.find('=') + 1);
   if (text.starts_with("at-least=") && token_from == TokenFrom::kOption) {
     if (ReadToken::Decode(argument).has_value()) return ReadOptions::AtLeast(argument);
-    return absl::InvalidArgumentError(StrCat("\"", argument, "\" is no token; the JSON output of a write has one"));
+    return absl::InvalidArgumentError(
+        StrCat("\"", argument, "\" is not a read token; take one from the --json output of a write"));
   }
   if (text.starts_with("bounded=")) {
     ASSIGN_OR_RETURN(const Duration bound, ParseDuration(argument));
     if (bound < std::chrono::microseconds(1)) {
-      return absl::InvalidArgumentError("the bound must be above 0; a read that misses nothing is linearizable");
+      return absl::InvalidArgumentError("the bound must be above 0; for no staleness, use linearizable");
     }
     // Other durations may go without. Here seconds in place of milliseconds would never be noticed.
     if (std::isalpha(static_cast<unsigned char>(argument.back())) != 0) return ReadOptions::Bounded(bound);
     return absl::InvalidArgumentError(StrCat("the bound needs a unit, such as ", argument, "ms"));
   }
-  return absl::InvalidArgumentError(StrCat("\"", text, "\" is not allowed; allowed is ", Allowed(token_from)));
+  return absl::InvalidArgumentError(StrCat("\"", text, "\" is not allowed; it must be ", Allowed(token_from)));
 }
 
 }  // namespace

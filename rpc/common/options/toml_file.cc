@@ -66,15 +66,18 @@ Status CheckCharacters(const std::string& path, std::string_view text) {
   for (size_t i = 0; i < text.size(); ++i) {
     const char c = text[i];
     if (static_cast<unsigned char>(c) >= 0x80) {
-      return Wrong(path, line, "letters beyond ASCII stand in quotes, or in comments");
+      return Wrong(path, line, "non-ASCII characters are allowed only in quotes or comments");
     }
     // The parser recurses once for each part of a dotted name.
     dots = c == '\n' ? 0 : dots + (c == '.' ? 1 : 0);
-    if (dots > kDotsMax) return Wrong(path, line, "the name has too many dots; there are no tables");
+    if (dots > kDotsMax)
+      return Wrong(
+          path, line,
+          "the option's name has too many dots; TOML tables are not supported, so write name = value without dots");
     if (c == '"' || c == '\'') {
       const std::optional<size_t> end = EndOfString(text, i);
-      if (!end.has_value()) return Wrong(path, line, "a string does not end in its line");
-      if (!places.IsHere()) return Wrong(path, line, "a quote stands where no string begins");
+      if (!end.has_value()) return Wrong(path, line, "a string is not closed on its line");
+      if (!places.IsHere()) return Wrong(path, line, "a quote is out of place; write name = \"value\"");
       places.PassString();
       i = *end;
     } else if (c == '#') {
@@ -105,8 +108,8 @@ StatusOr<TomlSetting> SettingOf(const std::string& path, const toml::key& key, c
   const auto wrong = [&] {
     return Wrong(path, setting.line,
                  StrCat(setting.name,
-                        ": options are numbers, true or false, strings in quotes, or "
-                        "arrays of these; there are no tables"));
+                        ": a value must be a number, true or false, a quoted string, or an array of these; tables are "
+                        "not supported"));
   };
   const auto add = [&setting](const toml::node& value) {
     std::optional<std::string> text = TextOf(value);
@@ -128,11 +131,11 @@ constexpr size_t kBytesMax = 1 << 20;
 StatusOr<std::vector<TomlSetting>> ReadTomlFile(const std::string& path) {
   const StatusOr<std::string> read = ReadTextFile(path, kBytesMax);
   if (absl::IsOutOfRange(read.status())) {
-    return absl::InvalidArgumentError(StrCat(path, ": is too large for a file of options"));
+    return absl::InvalidArgumentError(StrCat(path, ": is too large for a configuration file"));
   }
   if (absl::IsInvalidArgument(read.status()))
     return absl::InvalidArgumentError(StrCat(path, ": ", read.status().message()));
-  if (!read.ok()) return absl::NotFoundError(StrCat(path, ": cannot be read; it should be a file of options"));
+  if (!read.ok()) return absl::NotFoundError(StrCat(path, ": cannot be read; give the path of a configuration file"));
   const std::string text = absl::StrReplaceAll(*read, {{"\r\n", "\n"}, {"\r", "\n"}});
   RETURN_IF_ERROR(CheckCharacters(path, text));
   const toml::parse_result parsed = toml::parse(text, path);

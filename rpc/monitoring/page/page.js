@@ -8,6 +8,9 @@ const STATES = {
   catching_up: ["catching up", "warn"], joining: ["joining", "warn"], stopping: ["stopping", "warn"],
   no_leader: ["no leader", "warn"], unknown: ["older version", "warn"], no_quorum: ["no quorum", "bad"],
 };
+const VERDICTS = {
+  "healthy": ["Healthy", "good"], "degraded": ["Degraded", "warn"], "read-only": ["Read-only", "bad"], "unavailable": ["Unavailable", "bad"],
+};
 const CAUSES = {
   no_leader: "first leader since this node started", leader_silent: "the previous leader fell silent",
   leader_stepped_down: "the previous leader stepped down", handed_over: "leadership was transferred",
@@ -35,7 +38,7 @@ function fill(id, ...children) {
 
 const count = (number) => Math.round(number).toLocaleString("en-US");
 const short = (number) => (number >= 100 ? count(number) : String(Number(number.toPrecision(2))));
-const latency = (us) => (us >= 1e6 ? `${short(us / 1e6)} s` : `${short(us / 1000)} ms`);
+const latency = (us) => (us === 0 ? "–" : us >= 1e6 ? `${short(us / 1e6)} s` : `${short(us / 1000)} ms`);
 
 function bytes(size) {
   const units = ["B", "KiB", "MiB", "GiB", "TiB"];
@@ -64,24 +67,10 @@ function describe(member, leader) {
   return member === leader ? ["leader", "accent"] : [member.voter ? "follower" : "learner", "good"];
 }
 
-function listProblems(data) {
-  const found = new Map();
-  const add = (node, {text, lasting_ms: ms = 0}, tone) => {
-    const problem = found.get(text) ?? {text, tone, nodes: [], ms: 0};
-    found.set(text, {...problem, nodes: [...problem.nodes, node], ms: Math.max(problem.ms, ms)});
-  };
-  for (const member of data.members) {
-    const name = `n${member.node}`;
-    if (member.state === "unreachable") {
-      add(name, {text: `${name} does not respond (${member.error}). Start it, or replace it if its disk is lost.`}, "bad");
-    } else if (member.state === "catching_up") {
-      add(name, {text: `${name} is catching up. No action is needed unless its lag keeps growing.`}, "warn");
-    }
-    for (const problem of member.status?.problems ?? []) add(name, problem, "bad");
-    for (const warning of member.status?.warnings ?? []) add(name, warning, "warn");
-  }
-  for (const warning of data.warnings) add("cluster", warning, "warn");
-  return [...found.values()];
+function drawFinding({severity, text, peer, reported_by: reporters, lasting_ms: ms}) {
+  const nodes = reporters.length > 0 ? reporters : [peer].filter(Boolean);
+  return make("li", {}, badge(nodes.map((node) => `n${node}`).join(", ") || "cluster", severity === "problem" ? "bad" : "warn"),
+              make("p", {}, text), make("time", {}, ms >= 1000 ? `for ${duration(ms)}` : ""));
 }
 
 function setHealth(text, tone) {
@@ -89,13 +78,9 @@ function setHealth(text, tone) {
   document.getElementById("health").className = `badge ${tone}`;
 }
 
-function drawHeader(data, leader, problems) {
+function drawHeader(data) {
   const ready = data.members.filter((member) => member.state === "ready").length;
-  const hasLeader = leader !== undefined || data.members.some((member) => member.status?.serving);
-  if (!hasLeader) setHealth("Unavailable", "bad");
-  else if (data.members.some((member) => member.refuses_writes)) setHealth("Read-only", "bad");
-  else if (ready < data.members.length || problems.some((problem) => problem.tone === "bad")) setHealth("Degraded", "warn");
-  else setHealth("Healthy", "good");
+  setHealth(...VERDICTS[data.verdict]);
   document.title = `${data.cluster} · Decree`;
   fill("cluster", data.cluster);
   fill("summary", `${ready} of ${data.members.length} members ready`);
@@ -127,6 +112,8 @@ function drawPicture(data, leader) {
   fill("facts", ...facts([
     ["Leader", leader ? `n${leader.node}` : "none"], ["Ballot", leader?.status.ballot ?? "–"],
     ["Leader lease", leader?.status.lease ?? "–"], ["Chosen slot", newest("chosen_index")],
+    ["Leases", newest("leases")], ["Watches", count(statuses.reduce((sum, one) => sum + one.watches, 0))],
+    ["Lock waiters", count(statuses.reduce((sum, one) => sum + one.lock_waiters, 0))],
     ["Revision", newest("revision")], ["Write quorum", status ? String(status.quorums.q2) : "–"],
   ]));
 }
@@ -136,16 +123,17 @@ function drawMember(member, leader) {
   const card = make("section", {class: `card member ${tone}`, "data-state": state},
                     make("h3", {}, `n${member.node}`, badge(state, tone)), make("p", {class: "muted"}, member.client_address));
   const status = member.status;
-  const done = make("div", {});
-  card.append(make("div", {class: "bar"}, done));
   if (!status) {
-    done.style.width = "0";
     card.append(make("p", {}, member.error));
     return card;
   }
   const snapshot = status.snapshot;
   const [part, whole] = snapshot ? [snapshot.received_bytes, snapshot.total_bytes] : [status.applied_index, status.applied_index + status.lag];
-  done.style.width = `${Math.min(100, (100 * part) / Math.max(whole, 1))}%`;
+  const percent = Math.floor(Math.min(100, whole === 0 && !snapshot ? 100 : (100 * part) / Math.max(whole, 1)));
+  const done = make("div", {});
+  done.style.width = `${percent}%`;
+  card.append(make("div", {class: "progress muted"}, make("div", {class: "bar"}, done),
+                   `${percent}% ${snapshot ? "downloaded" : "applied"}`));
   card.append(make("dl", {}, ...facts([
     ["Chosen", count(status.chosen_index)], ["Applied", count(status.applied_index)], ["Lag", count(status.lag)],
     ["Store on disk", bytes(status.store_bytes)], ["Log", bytes(status.log_bytes)], ["Disk free", bytes(status.disk_free_bytes)],
@@ -203,14 +191,12 @@ function drawPlots(data) {
 
 function draw(data) {
   const leader = findLeader(data.members);
-  const problems = listProblems(data);
-  drawHeader(data, leader, problems);
+  drawHeader(data);
   drawPicture(data, leader);
   drawPlots(data);
   fill("members", ...data.members.map((member) => drawMember(member, leader)));
-  document.getElementById("problems-card").hidden = problems.length === 0;
-  const age = (ms) => make("time", {}, ms >= 1000 ? `for ${duration(ms)}` : "");
-  fill("problems", ...problems.map(({nodes, tone, text, ms}) => make("li", {}, badge(nodes.join(", "), tone), make("p", {}, text), age(ms))));
+  document.getElementById("problems-card").hidden = data.findings.length === 0;
+  fill("problems", ...data.findings.map(drawFinding));
   const events = data.events.map((event) => make("li", {},
     badge(event.kind, event.kind === "election" ? "accent" : "second"),
     make("p", {}, event.text, make("span", {class: "muted"}, ` · ${CAUSES[event.cause] ?? event.cause}`)),

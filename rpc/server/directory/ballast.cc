@@ -25,7 +25,7 @@ void Ballast::Adjust(uint64_t free_bytes, bool has_room) {
   if (is_there_ && free_bytes < kGivenUpBelow) {
     is_there_ = false;
     if (unlink(path_.c_str()) == 0)
-      LOG(WARNING) << "the disk is full; " << path_ << " was removed, which gives some room";
+      LOG(WARNING) << "the disk is full; the reserve file " << path_ << " was deleted to free some space";
   }
   if (!is_there_ && has_room) Make();
 }
@@ -36,7 +36,7 @@ void Ballast::Make() {
   const int file = open(path_.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR);
   const int error = file < 0 ? errno : posix_fallocate(file, 0, kBytes);
   if (file >= 0) close(file);
-  LOG_IF(WARNING, error != 0) << path_ << " cannot be made: " << std::strerror(error);
+  LOG_IF(WARNING, error != 0) << path_ << " cannot be created: " << std::strerror(error);
 }
 
 }  // namespace decree::rpc

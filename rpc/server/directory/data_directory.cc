@@ -37,14 +37,13 @@ Status CreateDirectories(const fs::path& path, paxos::FileSystem& files) {
 // A directory that does not say whose it is must not have been a node's.
 Status CheckUnused(const std::string& data, paxos::FileSystem& files) {
   if (!files.Exists(StorePath(data))) return OkStatus();
-  return Refuse(data, ": a node has used the directory, and the file ", paxos::IdentityPath(LogPath(data)),
-                " is missing; restore it. A node that has lost it joins as a new one, in another directory "
-                "(`decreed join --replace`)");
+  return Refuse(data, ": a node has used the directory, but the file ", paxos::IdentityPath(LogPath(data)),
+                " is missing; restore it, or join as a new node with another directory (`decreed join --replace`)");
 }
 
 Status CheckNotRestoring(const std::string& data, paxos::FileSystem& files) {
   if (!files.Exists(StrCat(data, "/", kRestoringFile))) return OkStatus();
-  return Refuse(data, ": `decreed restore` has not ended here. Run it again, with the same options");
+  return Refuse(data, ": `decreed restore` did not finish here. Run it again, with the same options");
 }
 
 // An error that names the owner if the directory is already formatted.
@@ -53,11 +52,11 @@ Status CheckNotFormatted(const std::string& data, paxos::FileSystem& files) {
   const auto identity = paxos::SegmentLog::ReadIdentity(files, LogPath(data));
   if (absl::IsNotFound(identity.status())) return CheckUnused(data, files);
   RETURN_IF_ERROR(identity.status());
-  return Refuse(
-      data, ": it is formatted already, for node ", identity->node.value(), " of cluster \"", identity->cluster,
-      "\". Start it with `decreed serve`, or give another directory. A node that is formatted anew forgets what "
-      "it has promised: move this one away only if its cluster has never begun or is given up, or has removed "
-      "this node, or if a new node is to take its place (`decreed join --replace`)");
+  return Refuse(data, ": the directory is formatted already, for node ", identity->node.value(), " of cluster \"",
+                identity->cluster,
+                "\". Start it with `decreed serve`, or give another directory. Reformatting loses the node's promises: "
+                "move this directory away only if its cluster never bootstrapped, is abandoned or has removed this "
+                "node, or if you replace the node (`decreed join --replace`)");
 }
 
 Status CheckOptions(const ServerOptions& server, const paxos::LogIdentity& found) {
@@ -122,11 +121,11 @@ Status CheckOwner(const std::string& data) {
   if (geteuid() != 0) {
     // Rights may have been given to a group.
     if (access(LogPath(data).c_str(), R_OK | W_OK | X_OK) == 0 || errno != EACCES) return OkStatus();
-    return Refuse(data, ": the directory belongs to user ", name, ", and this one may not use it; run decreed as ",
-                  name, ", or give the directory to this user (chown -R)");
+    return Refuse(data, ": the directory belongs to user ", name,
+                  ", and the current user has no access; run decreed as ", name, ", or change the owner (chown -R)");
   }
-  return Refuse(data, ": the directory belongs to user ", name, ", who could not read what root writes there; run ",
-                "decreed as that user, as by `sudo -u ", name, " decreed ...`, or give the directory to root");
+  return Refuse(data, ": the directory belongs to user ", name, ", who could not read files that root creates; run ",
+                "decreed as that user, as in `sudo -u ", name, " decreed ...`, or make root the owner");
 }
 
 Status CheckFits(const ServerOptions& server, paxos::FileSystem& files) {
@@ -142,11 +141,11 @@ StatusOr<std::unique_ptr<paxos::SegmentLog>> OpenDataDirectory(const ServerOptio
   if (absl::IsNotFound(found.status())) {
     RETURN_IF_ERROR(CheckUnused(data, files));
     if (files.Exists(StrCat(data, "/", kJoiningFile))) {
-      return Refuse(data, ": `decreed join` has not ended here. Run it again, with the same options");
+      return Refuse(data, ": `decreed join` did not finish here. Run it again, with the same options");
     }
     return Refuse(data,
-                  ": there is no node's data in this directory; is it the right one? For a node of a new cluster run "
-                  "`decreed init` first; one that has lost its disk joins as a new one, with `decreed join --replace`");
+                  ": the directory holds no node's data; check --data. For a new cluster, run `decreed init` first; "
+                  "after a lost disk, run `decreed join --replace`; to try Decree out, run `decreed dev`");
   }
   RETURN_IF_ERROR(found.status());
   // At once, and not when the log has been read.

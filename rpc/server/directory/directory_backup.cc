@@ -24,8 +24,8 @@ StatusOr<std::string> ApplyLog(const ServerOptions& server, paxos::SegmentLog& l
   ASSIGN_OR_RETURN(const paxos::Slot chosen, paxos::BringUpToDate(server.core, log, machine, nullptr));
   RETURN_IF_ERROR(paxos::ApplyAccepted(server.core, log, machine, nullptr));
   const paxos::Slot last = machine.applied();
-  return StrCat("everything up to slot ", chosen.value(),
-                last > chosen ? StrCat(", and what this node has heard of up to slot ", last.value()) : "");
+  return StrCat("all chosen writes up to slot ", chosen.value(),
+                last > chosen ? StrCat(", and unconfirmed writes up to slot ", last.value()) : "");
 }
 
 Status WriteBackup(const kv::BackupReader& state, const std::string& cluster, const std::string& file) {
@@ -58,12 +58,12 @@ StatusOr<std::string> BackUpDirectory(const ServerOptions& server, const std::st
   ASSIGN_OR_RETURN(const std::unique_ptr<kv::StateMachine> machine,
                    kv::StateMachine::Open(*home, paxos::EncodeOwner(identity), server.memory));
   if (!machine->has_state()) {
-    return absl::FailedPreconditionError(
-        StrCat(server.data, ": this node has given up its state, and has none; take the directory of another"));
+    return absl::FailedPreconditionError(StrCat(
+        server.data, ": this node's store was deleted and is not rebuilt yet; back up another node's directory"));
   }
   RETURN_IF_ERROR(paxos::CheckLevelOfState(server.core, identity, *machine));
-  std::string contents = StrCat("what its store has, up to slot ", machine->applied().value(),
-                                ". The log could add nothing: ", std::string(log.status().message()));
+  std::string contents = StrCat("the store alone, up to slot ", machine->applied().value(),
+                                ". The log could not be used: ", std::string(log.status().message()));
   if (log.ok()) {
     ASSIGN_OR_RETURN(contents, ApplyLog(server, **log, *machine));
   }

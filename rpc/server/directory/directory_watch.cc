@@ -24,9 +24,9 @@ Status DirectoryWatch::Check() const {
     if (is_there && found.st_dev == directory.device && found.st_ino == directory.inode) continue;
     if (!is_there && errno != ENOENT && errno != ENOTDIR) continue;  // The log or the store will notice.
     return absl::DataLossError(
-        StrCat(directory.path, is_there ? ": it was replaced" : ": it was removed",
-               " while the node was running; what is written now would not be found again. If the same directory can "
-               "be put back, start the node again with it; else replace the node (`decreed join --replace`)"));
+        StrCat(directory.path, is_there ? ": the directory was replaced" : ": the directory was removed",
+               " while the node was running, so further writes would be lost. Put the same directory back and restart "
+               "the node, or replace the node (`decreed join --replace`)"));
   }
   return OkStatus();
 }

@@ -70,7 +70,8 @@ void DiskGauge::Measure(uint64_t store_bytes) {
   }
   if (room_.room == before) return;
   LOG_IF(WARNING, room_.room != Room::kForAll) << Problems().front();
-  LOG_IF(INFO, room_.room == Room::kForAll) << directory_ << " has room again: free_mib=" << (free_bytes_ >> 20);
+  LOG_IF(INFO, room_.room == Room::kForAll)
+      << directory_ << " has enough free space again: free_mib=" << (free_bytes_ >> 20);
 }
 
 std::vector<std::string> DiskGauge::Problems() const {
@@ -80,12 +81,11 @@ std::vector<std::string> DiskGauge::Problems() const {
 
 std::string DiskGauge::ProblemOfQuota() const {
   const std::string takes =
-      StrCat("it takes ", store_bytes_ >> 20, " MiB, and --store-quota is ", limits_.store_bytes_max >> 20, " MiB");
+      StrCat("its size is ", store_bytes_ >> 20, " MiB, and --store-quota is ", limits_.store_bytes_max >> 20, " MiB");
   if (room_.room == Room::kForAll) return StrCat("the store is nearly full: ", takes);
   return StrCat("the store is full: ", takes,
-                "; this node takes deletes and compactions only. Delete keys and compact, "
-                "until it takes ",
-                (room_.missing_bytes >> 20) + 1, " MiB less, or raise the quota");
+                "; this node accepts only deletes and compactions. Delete keys and compact until the store is ",
+                (room_.missing_bytes >> 20) + 1, " MiB smaller, or raise the quota");
 }
 
 std::string DiskGauge::ProblemOfDisk() const {
@@ -95,16 +95,16 @@ std::string DiskGauge::ProblemOfDisk() const {
     case Room::kNone:
       return StrCat(
           "the disk is full: only ", free, ", and ", missing,
-          " MiB more are needed; this node takes no writes, not even deletes. Make room, or enlarge the disk");
+          " MiB more are needed; this node rejects all writes, even deletes. Free some space, or enlarge the disk");
     case Room::kToFree:
-      return StrCat("the disk is as full as it may be: ", free, ", and ", missing,
-                    " MiB more are needed; this node takes deletes and compactions only. Make room, or enlarge the "
-                    "disk");
+      return StrCat(
+          "the disk is full except for its reserve: ", free, ", and ", missing,
+          " MiB more are needed; this node accepts only deletes and compactions. Free some space, or enlarge the disk");
     case Room::kForAll:
       break;
   }
   return StrCat("the disk is nearly full: ", free, ", of which ", limits_.reserve_bytes >> 20,
-                " MiB are kept for the node's own work (--disk-reserve)");
+                " MiB are reserved (--disk-reserve)");
 }
 
 }  // namespace decree::rpc

@@ -24,7 +24,9 @@ std::string JoiningPath(const std::string& data) { return StrCat(data, "/", kJoi
 StatusOr<std::unique_ptr<paxos::FileLock>> BeginJoining(const std::string& data, paxos::FileSystem& files) {
   RETURN_IF_ERROR(PrepareDataDirectory(data, files));
   ASSIGN_OR_RETURN(std::unique_ptr<paxos::FileLock> lock, files.Lock(JoiningPath(data)));
-  if (!files.Exists(JoiningPath(data))) return absl::FailedPreconditionError(StrCat(data, ": it has just joined"));
+  if (!files.Exists(JoiningPath(data)))
+    return absl::FailedPreconditionError(
+        StrCat(data, ": another `decreed join` has just finished here; start the node with `decreed serve`"));
   return lock;
 }
 
@@ -58,7 +60,7 @@ StatusOr<v1::ChangeMembersResponse> AskForPlace(const ServerOptions& server, con
     StatusOr<v1::ChangeMembersResponse> response = client->ChangeMembers(request);
     const bool may_pass = absl::IsUnavailable(response.status()) || absl::IsDeadlineExceeded(response.status());
     if (response.ok() || !may_pass || !join.waits) return response;
-    std::cerr << "decreed: the cluster does not answer yet: " << response.status().message() << '\n';
+    std::cerr << "decreed: the cluster does not respond yet: " << response.status().message() << '\n';
   }
 }
 
@@ -110,7 +112,7 @@ StatusOr<std::string> JoinCluster(const ServerOptions& server, const JoinOptions
   RETURN_IF_ERROR(FormatDataDirectory(data, identity, files));
   RETURN_IF_ERROR(files.Remove(JoiningPath(data)));
   return StrCat("Formatted ", data, " for node ", identity.node.value(), " of cluster '", identity.cluster,
-                "'. Start it with `decreed serve`: it gets its vote when it has caught up.");
+                "'. Start it with `decreed serve`; it becomes a voting member once it has caught up.");
 }
 
 }  // namespace decree::rpc

@@ -33,23 +33,24 @@ const v1::Member* FindMember(const v1::NodeStatusResponse& status, uint32_t node
 const char* FaultBeyondState(paxos::NodeId self, const paxos::NotesRecord& notes) {
   if (notes.is_old_copy) return "the directory was found to be an old copy";
   const bool contradicts = notes.alarms.contains({.node = self, .kind = paxos::AlarmKind::kTwoValues});
-  return contradicts ? "the log of this node contradicts that of others" : nullptr;
+  return contradicts ? "this node's log contradicts the other members' logs" : nullptr;
 }
 
 }  // namespace
 
 std::string WhyNoSource(const v1::NodeStatusResponse& status, const paxos::LogIdentity& self, paxos::Slot slot) {
   const uint32_t node = status.node();
-  if (status.cluster() != self.cluster) return StrCat("it is of cluster '", status.cluster(), "'");
-  if (node == self.node.value()) return "it is this node";
+  if (status.cluster() != self.cluster) return StrCat("the node belongs to cluster '", status.cluster(), "'");
+  if (node == self.node.value()) return "the address is this node's own";
   if (FindMember(status, node) == nullptr) return StrCat("n", node, " was removed");
-  if (FindMember(status, self.node.value()) == nullptr) return StrCat("n", node, " knows no n", self.node.value());
+  if (FindMember(status, self.node.value()) == nullptr)
+    return StrCat("n", node, " does not know the member n", self.node.value());
   const bool is_wrong = std::any_of(status.alarms().begin(), status.alarms().end(), [&](const auto& alarm) {
     return alarm.node() == node && alarm.kind() == paxos::AlarmName(paxos::AlarmKind::kWrongState);
   });
   if (is_wrong) return StrCat("the state of n", node, " is wrong");
   const bool has_state = status.applied_index() > 0 && status.applied_index() >= slot.value();
-  return has_state ? "" : StrCat("n", node, " has not got it");
+  return has_state ? "" : StrCat("n", node, " is too far behind");
 }
 
 Status FindStateOfOthers(const paxos::LogIdentity& self, const paxos::Configuration& members, paxos::Slot slot,
@@ -64,8 +65,8 @@ Status FindStateOfOthers(const paxos::LogIdentity& self, const paxos::Configurat
     if (reason.empty()) return OkStatus();
     answers += StrCat("; ", endpoint, ": ", reason);
   }
-  return absl::FailedPreconditionError(StrCat("no other node could give it its state", answers,
-                                              ". Start the others first, or say with --endpoints where they are"));
+  return absl::FailedPreconditionError(StrCat("no other node can supply a snapshot", answers,
+                                              ". Start the others first, or give their addresses with --endpoints"));
 }
 
 StatusOr<std::string> RebuildStore(const ServerOptions& server, paxos::FileSystem& files, const FindState& find_state) {
@@ -74,13 +75,13 @@ StatusOr<std::string> RebuildStore(const ServerOptions& server, paxos::FileSyste
   const paxos::RecoveredLog& found = log->recovered();
   if (const char* const fault = FaultBeyondState(self, found.notes)) {
     return absl::FailedPreconditionError(
-        StrCat(server.data, ": ", fault, ", so another state would not put it right. Nothing was changed. ",
+        StrCat(server.data, ": ", fault, ", which a rebuild cannot repair. Nothing was changed. ",
                "Move the directory away, and replace the node (`decreed join --replace n", self.value(), "`)"));
   }
   // Only the store tells so if the log was not cut off there yet.
   const paxos::Slot installed = kv::StoreHome::FindInstalled(files, StorePath(server.data));
   if (installed > found.trim_point && !log->DropUpTo(installed)) {
-    return absl::ResourceExhaustedError(StrCat(server.data, ": the disk is full. Make some room, and try again"));
+    return absl::ResourceExhaustedError(StrCat(server.data, ": the disk is full. Free some space, and try again"));
   }
   const paxos::Slot needed = std::max(found.trim_point, log->identity().founding.restored.slot);
   const bool is_log_whole = needed == paxos::kNoSlot;
@@ -89,16 +90,17 @@ StatusOr<std::string> RebuildStore(const ServerOptions& server, paxos::FileSyste
         found.members.has_value() ? found.members->configuration : log->identity().first_known();
     const Status known = find_state(log->identity(), members, needed);
     if (!known.ok()) {
-      return absl::FailedPreconditionError(
-          StrCat(server.data, ": its log no longer goes back to the beginning, and ", std::string(known.message()),
-                 ". Nothing was changed, for this may be the last copy. If it is, `decreed backup` saves it"));
+      return absl::FailedPreconditionError(StrCat(server.data, ": the log has been trimmed, and ",
+                                                  std::string(known.message()),
+                                                  ". Nothing was changed, because this may be the last copy of the "
+                                                  "data. If it is, save it with `decreed backup`"));
     }
   }
   RETURN_IF_ERROR(kv::StoreHome::Abandon(files, StorePath(server.data),
                                          is_log_whole ? kv::StoreHome::Next::kEmpty : kv::StoreHome::Next::kNone));
   return StrCat(
-      "The state is gone. When it is started, n", self.value(), " ",
-      is_log_whole ? "builds it anew from its log." : "takes in that of another node, and serves nothing before.");
+      "Deleted the local store. At its next start, n", self.value(), " ",
+      is_log_whole ? "rebuilds it from its log." : "downloads a snapshot from another node before it serves requests.");
 }
 
 }  // namespace decree::rpc

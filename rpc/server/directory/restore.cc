@@ -18,7 +18,8 @@ namespace {
 // Reads the whole file before anything is written.
 StatusOr<paxos::Origin> CheckBackup(const std::string& file) {
   if (std::error_code unknown; file == "-" || std::filesystem::is_fifo(file, unknown)) {
-    return absl::InvalidArgumentError("a backup is read twice, first to check it: give a file, and no pipe");
+    return absl::InvalidArgumentError(
+        "the backup must be a file, not a pipe, because it is verified before it is restored");
   }
   ASSIGN_OR_RETURN(const std::unique_ptr<BackupFileReader> reader, BackupFileReader::Open(file));
   for (bool is_last = false; !is_last;) {
@@ -65,7 +66,9 @@ StatusOr<std::unique_ptr<paxos::FileLock>> BeginRestoring(const std::string& dat
   const bool has_been_tried = files.Exists(mark);
   if (!has_been_tried) RETURN_IF_ERROR(PrepareDataDirectory(data, files));
   ASSIGN_OR_RETURN(std::unique_ptr<paxos::FileLock> lock, files.Lock(mark));
-  if (!files.Exists(mark)) return absl::FailedPreconditionError(StrCat(data, ": it has just been restored"));
+  if (!files.Exists(mark))
+    return absl::FailedPreconditionError(
+        StrCat(data, ": another `decreed restore` has just finished here; start the node with `decreed serve`"));
   RETURN_IF_ERROR(files.SyncDirectory(data));
   if (has_been_tried) RETURN_IF_ERROR(Clear(data, files));
   return lock;

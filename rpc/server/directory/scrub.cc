@@ -39,7 +39,7 @@ void Scrub::Go() {
 void Scrub::OnChecked(uint64_t bytes, const Status& found) {
   bytes_ += bytes;
   if (!found.ok()) {
-    LOG(ERROR) << "found while all files were read again: " << found.message();
+    LOG(ERROR) << "scrub found corruption: " << found.message();
     if (found_.size() < kProblemsMax) found_.emplace_back(found.message());
   }
   if (left_.empty()) return End();
@@ -47,7 +47,7 @@ void Scrub::OnChecked(uint64_t bytes, const Status& found) {
 }
 
 void Scrub::End() {
-  LOG(INFO) << "all files were read again: bytes=" << std::exchange(bytes_, 0) << " damaged=" << found_.size();
+  LOG(INFO) << "scrub finished: bytes=" << std::exchange(bytes_, 0) << " damaged=" << found_.size();
   before_ = std::exchange(found_, {});
   timer_.Set(loop_.Now() + every_);
 }

@@ -51,7 +51,7 @@ LastWords& TheLastWords() {
     absl::Symbolize(frames[i], name.data(), static_cast<int>(name.size()));
     std::fprintf(stderr, "    %p %s\n", frames[i], name.data());
   }
-  std::fprintf(stderr, "decreed has ended itself because of a bug: %s\n", TheLastWords().text().c_str());
+  std::fprintf(stderr, "decreed aborted because of a bug: %s\n", TheLastWords().text().c_str());
   std::abort();
 }
 

@@ -33,7 +33,7 @@ void SendToManager(std::string_view state, int flags) {
   const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + path_bytes);
   if (sendto(descriptor, state.data(), state.size(), MSG_NOSIGNAL | flags, reinterpret_cast<const sockaddr*>(&address),
              size) < 0) {
-    PLOG(WARNING) << path << ": the service manager was not told " << state;
+    PLOG(WARNING) << path << ": cannot notify the service manager of " << state;
   }
   if (descriptor >= 0) close(descriptor);
 }

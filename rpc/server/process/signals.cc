@@ -70,7 +70,7 @@ void ProcessSignals::Stop(int signal) {
   const std::lock_guard lock(mutex_);
   if (stop_) return stop_();
   if (!on_hang_up_) _exit(128 + signal);  // as a shell reports it
-  LOG(INFO) << "a signal ends the node before it serves";
+  LOG(INFO) << "received a signal during startup; exiting";
   google::FlushLogFiles(google::INFO);
   _exit(0);
 }

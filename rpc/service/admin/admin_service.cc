@@ -28,12 +28,13 @@ Failure Refusal(TransferResult result, NodeId heir, const paxos::Replica& replic
     case TransferResult::kNoOther:
       return NotExecuted(StatusCode::kFailedPrecondition, "there is no other voting member that could lead");
     case TransferResult::kNoVoter:
-      return NotExecuted(StatusCode::kFailedPrecondition, StrCat(name, " is no voting member of the cluster"));
+      return NotExecuted(StatusCode::kFailedPrecondition, StrCat(name, " is not a voting member of the cluster"));
     case TransferResult::kHeirUnheard:
-      return NotExecuted(StatusCode::kFailedPrecondition, StrCat(name, " was not heard from lately; is it running?"));
+      return NotExecuted(StatusCode::kFailedPrecondition,
+                         StrCat(name, " has not responded recently; check that it is running"));
     case TransferResult::kHeirUnready:
       return NotExecuted(StatusCode::kFailedPrecondition,
-                         StrCat(name, " has just started, and may not lead yet; try again in a moment"));
+                         StrCat(name, " has just started, and cannot lead yet; try again in a moment"));
     case TransferResult::kHeirBehind:
       return NotExecuted(StatusCode::kFailedPrecondition,
                          StrCat(name, " is far behind; try again when it has caught up"));
@@ -78,7 +79,7 @@ void AdminService::OnStatus(const CallPtr<Request, Response>& call) {
 
 void AdminService::Serve(TransferCall call) {
   if (transferring_ != nullptr) {
-    return call->Fail(NotExecuted(StatusCode::kFailedPrecondition, "another transfer is under way already"));
+    return call->Fail(NotExecuted(StatusCode::kFailedPrecondition, "another leadership transfer is in progress"));
   }
   const NodeId heir(call->request().heir());
   if (node_.replica().role() == paxos::Role::kLeader && heir == node_.replica().self().node) {
@@ -89,7 +90,7 @@ void AdminService::Serve(TransferCall call) {
   if (node_.replica().role() == paxos::Role::kLeader && !HasRest(loop_.Now())) {
     return call->Fail(
         NotExecuted(StatusCode::kResourceExhausted,
-                    StrCat("n", node_.replica().self().node.value(), " has handed leadership over ", kTransfersMax,
+                    StrCat("n", node_.replica().self().node.value(), " has transferred leadership ", kTransfersMax,
                            " times within ", kTransfersIn / Seconds(1), " seconds; wait a moment")));
   }
   const paxos::Ballot ballot = node_.replica().ballot();
@@ -124,11 +125,11 @@ void AdminService::EndTransfer() {
   if (LeadsAgain()) {
     return call->Fail(NotExecuted(
         StatusCode::kFailedPrecondition,
-        StrCat("leadership was given up, but no other node has taken it, and n", leader.value(), " leads again")));
+        StrCat("the transfer failed: no other node took over, and n", leader.value(), " is the leader again")));
   }
   if (leader == paxos::kNoNode || leader == node_.replica().self().node) {
-    return call->Fail(
-        OutcomeUnknown(StatusCode::kDeadlineExceeded, "leadership was given up, and nobody has taken it yet"));
+    return call->Fail(OutcomeUnknown(StatusCode::kDeadlineExceeded,
+                                     "the leader stepped down, but no node has been elected yet; see `decree status`"));
   }
   call->response().set_leader(leader.value());
   call->Finish();

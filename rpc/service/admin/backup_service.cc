@@ -40,7 +40,7 @@ void BackupService::Serve(const ReadCall& call) {
   const uint64_t number = call->request().backup();
   if (number == 0) {
     if (!MakePlace()) {
-      return call->Fail(Overloaded("this node is read for other backups; wait until one has ended"));
+      return call->Fail(Overloaded("this node is at its limit of concurrent backups; wait until one has finished"));
     }
     if (node_.replica().IsHeldBackByDisk()) {
       return call->Fail(AskAnother("this node is behind and cannot catch up, because its disk is full"));
@@ -52,7 +52,7 @@ void BackupService::Serve(const ReadCall& call) {
   }
   const auto found = backups_.find(number);
   if (found == backups_.end()) {
-    return call->Fail(AskAnother("this node does not have that state any more; begin the backup anew"));
+    return call->Fail(AskAnother("this node no longer holds the backup's snapshot; start the backup again"));
   }
   found->second.used = loop_.Now();
   call->taker().WhenRoom(

@@ -46,7 +46,9 @@ void MemberChanges::Serve(const CallPtr<v1::ChangeMembersRequest, v1::ChangeMemb
 void MemberChanges::OnForwarded(const ForwardedCall& call) {
   v1::ChangeMembersRequest request;
   if (!request.ParseFromString(call.command())) {
-    return call.Fail(NotExecuted(StatusCode::kInvalidArgument, "what was passed on is no ChangeMembersRequest"));
+    return call.Fail(NotExecuted(
+        StatusCode::kInvalidArgument,
+        "another node forwarded a malformed membership change; run the same version of decreed on all nodes"));
   }
   Start(request, call.time_left(), /*was_forwarded=*/true,
         [call](const std::optional<Failure>& failure, const v1::ChangeMembersResponse& response) {
@@ -59,7 +61,8 @@ void MemberChanges::Start(const v1::ChangeMembersRequest& request, Duration time
   if (!wanted.ok()) {
     return done(NotExecuted(StatusCode::kInvalidArgument, std::string(wanted.status().message())), {});
   }
-  if (changes_.size() >= kChangesMax) return done(Overloaded("too many changes of the members are under way"), {});
+  if (changes_.size() >= kChangesMax)
+    return done(Overloaded("too many membership changes are in progress; try again later"), {});
   changes_.push_back(
       std::make_shared<Change>(Change{.request = request,
                                       .wanted = *std::move(wanted),
@@ -79,7 +82,8 @@ void MemberChanges::Try(const ChangePtr& change) {
   if (change->done == nullptr) return;
   if (loop_.Now() >= change->answer_by) {
     return End(*change, OutcomeUnknown(StatusCode::kDeadlineExceeded,
-                                       StrCat("the change is not in force yet: ", change->why, "; ask for it again")));
+                                       StrCat("the change has not taken effect yet: ", change->why,
+                                              "; it is safe to repeat the request")));
   }
   const paxos::Replica& replica = node_.replica();
   const NodeId leader = replica.leader();
@@ -105,7 +109,7 @@ void MemberChanges::Decide(Change& change) {
 
 void MemberChanges::Forward(const ChangePtr& change, NodeId leader) {
   change->is_at_leader = true;
-  change->why = StrCat("n", leader.value(), ", which leads, has not answered");
+  change->why = StrCat("the leader n", leader.value(), " has not responded");
   forwarder_.Forward(
       leader, std::make_shared<const std::string>(change->request.SerializeAsString()), change->answer_by,
       [this, change](ForwardEnd end) { OnForwardEnd(*change, std::move(end)); }, Forwarder::Kind::kMemberChange);

@@ -12,6 +12,7 @@ namespace decree::rpc {
 struct NodeProblem {
   v1::Problem::Code code = v1::Problem::CODE_UNSPECIFIED;
   std::string text;
+  uint32_t peer = 0;
 };
 using NodeProblems = std::vector<NodeProblem>;
 

@@ -104,8 +104,8 @@ void NodeStatusReport::AddCrowdOfSessions(NodeProblems& problems) const {
   problems.push_back({v1::Problem::CODE_SESSION_LIMIT,
                       StrCat(usage.sessions, " of at most ", usage.sessions_max, " sessions are open, ",
                              usage.of_greatest, " of them by clients at ", usage.greatest,
-                             ", who should use those that they have; where there is no room, sessions that are not "
-                             "used, or of whoever has the most, are ended for others")});
+                             ", which should reuse their sessions; at the limit, idle sessions and those of the client "
+                             "with the most are evicted")});
 }
 
 void NodeStatusReport::FillProblems(v1::NodeStatusResponse& status) {
@@ -116,6 +116,7 @@ void NodeStatusReport::FillProblems(v1::NodeStatusResponse& status) {
     v1::Problem& problem = *status.add_problems();
     problem.set_code(found.code);
     problem.set_text(found.text);
+    problem.set_peer(found.peer);
     problem.set_lasting_ms(Milliseconds64(ages_.AgeOf(found, now)));
   }
 }
@@ -128,12 +129,12 @@ NodeProblems NodeStatusReport::Problems() const {
   // This comes before the peers that cannot be reached, because it explains them.
   if (replica.IsCutOff(sources_.clock.Now())) {
     problems.push_back({v1::Problem::CODE_NO_QUORUM,
-                        "this node hears no quorum of the cluster, and serves stale reads only; see to the network "
-                        "between it and the others"});
+                        "this node cannot reach a quorum, and serves stale reads only; check that the other members "
+                        "are running and reachable"});
   }
   // It has ended by itself, and that it cannot be reached would not say why.
   for (const paxos::NodeId node : replica.OldCopies()) {
-    problems.push_back({v1::Problem::CODE_OLD_DIRECTORY, paxos::CopyWatch::Refusal(node)});
+    problems.push_back({v1::Problem::CODE_OLD_DIRECTORY, paxos::CopyWatch::Refusal(node), node.value()});
   }
   AddProblems(v1::Problem::CODE_NOT_SERVING, replica.Obstacles(), problems);
   for (NodeProblem& problem : sources_.problems()) problems.push_back(std::move(problem));

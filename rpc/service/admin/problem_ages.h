@@ -4,7 +4,7 @@
 // Passive, for one thread.
 
 #include <map>
-#include <string>
+#include <utility>
 
 #include "paxos/base/time.h"
 #include "rpc/service/admin/node_problem.h"
@@ -20,7 +20,8 @@ class ProblemAges {
   Duration AgeOf(const NodeProblem& problem, Time now) const;
 
  private:
-  std::map<std::string, Time> since_;  // by problem, see `KindOf`
+  using Kind = std::pair<v1::Problem::Code, uint32_t>;  // code and peer
+  std::map<Kind, Time> since_;
 };
 
 }  // namespace decree::rpc

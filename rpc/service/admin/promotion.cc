@@ -38,7 +38,7 @@ void Promotion::Ask() {
 
 std::vector<std::string> Promotion::Problems() const {
   if (!identity_.joined.has_value() || replica_.configuration().IsVoter(identity_.node)) return {};
-  return {StrCat("n", identity_.node.value(), " has joined and has no vote yet: ", why_)};
+  return {StrCat("n", identity_.node.value(), " has joined, but is not a voting member yet: ", why_)};
 }
 
 }  // namespace decree::rpc

@@ -24,7 +24,7 @@ Failure DenialOf(kv::Denial denial, const std::string& user, const char* keys) {
                         v1::ErrorDetail::REASON_NO_CREDENTIALS);
     case kv::Denial::kInvalidToken:
       return WithReason(NotExecuted(absl::StatusCode::kUnauthenticated,
-                                    "the token has expired or is not valid any more; authenticate again"),
+                                    "the login token has expired or was revoked; authenticate again"),
                         v1::ErrorDetail::REASON_INVALID_TOKEN);
     case kv::Denial::kUnknownUser:
       return PermissionDenied(

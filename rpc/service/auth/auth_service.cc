@@ -132,7 +132,7 @@ void AuthService::Verify(const LoginCall& call) {
 void AuthService::IssueToken(const LoginCall& call, uint64_t generation) {
   const auto issue = [this, call, generation] {
     const std::string& key = access_.table().state().token_key();
-    if (key.empty()) return call->Fail(AskAnother("this node does not have the key for tokens yet"));
+    if (key.empty()) return call->Fail(AskAnother("this node does not have the key for login tokens yet; try again"));
     const auto expiry = std::chrono::ceil<std::chrono::seconds>(std::chrono::system_clock::now() + options_.token_ttl);
     // Such clients do not log in again.
     const bool is_sliding = options_.extends_tokens && call->Identity().never_retries;

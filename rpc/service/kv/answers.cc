@@ -190,8 +190,8 @@ std::optional<Failure> LeaseRefusalOf(const v1::CommandResult& result) {
 }
 
 std::string GuardText(const v1::CommandResult& result) {
-  if (!result.has_guard_key()) return "the guard fails: its key does not exist";
-  return StrCat("the guard fails: its key was created at revision ", result.guard_key().create_revision());
+  if (!result.has_guard_key()) return "the guard failed: its key does not exist";
+  return StrCat("the guard failed: its key was created at revision ", result.guard_key().create_revision());
 }
 
 }  // namespace
@@ -319,7 +319,8 @@ Failure RefusalOf(const v1::CommandResult& result) {
       return Unmet(Detail::REASON_GUARD, GuardText(result), result);
     case v1::CommandResult::REFUSAL_NOT_A_NUMBER:
       return Unmet(Detail::REASON_NOT_A_NUMBER,
-                   "the key's value is not a decimal number of 64 bits, without spaces or a line end", result);
+                   "the key is not a counter: its value must be a 64-bit decimal number, without spaces or a line end",
+                   result);
     case v1::CommandResult::REFUSAL_OUT_OF_BOUNDS:
       return Unmet(Detail::REASON_OUT_OF_BOUNDS,
                    StrCat("the counter is at ", result.numbers().before(), ", and the sum would be out of bounds"),
@@ -335,7 +336,7 @@ Failure RefusalOf(const v1::CommandResult& result) {
                    result);
     case v1::CommandResult::REFUSAL_TRANSACTION_OVER_BUDGET:
       return Unmet(Detail::REASON_OVER_BUDGET,
-                   "the transaction would meet more keys or bytes than its budget, which is 10,000 keys and 1 MiB "
+                   "the transaction would touch more keys or bytes than its budget, which is 10,000 keys and 1 MiB "
                    "unless it asks for less; narrow its ranges, or split it",
                    result);
     case v1::CommandResult::REFUSAL_LIMIT:
@@ -347,34 +348,35 @@ Failure RefusalOf(const v1::CommandResult& result) {
     case v1::CommandResult::REFUSAL_SESSION_UNKNOWN:
       return LostInSession("the session has expired or was closed", Detail::REASON_SESSION_UNKNOWN);
     case v1::CommandResult::REFUSAL_BELOW_FLOOR:
-      return LostInSession("the client has said that it does not wait for this request any more",
+      return LostInSession("the request's number is below the session's first_unanswered, so its result was discarded",
                            Detail::REASON_BELOW_FLOOR);
     case v1::CommandResult::REFUSAL_SESSION_FULL: {
-      Failure failure =
-          SessionRefusal(StatusCode::kResourceExhausted,
-                         "the session has no room for the answer: the request's number is too far above "
-                         "first_unanswered, or too many answers are kept; raise first_unanswered, and send the request "
-                         "again under the same number",
-                         Detail::REASON_SESSION_FULL);
+      Failure failure = SessionRefusal(
+          StatusCode::kResourceExhausted,
+          "the session is full: the request's number is too far above first_unanswered, or too many responses are "
+          "stored; raise first_unanswered, and send the request again under the same number",
+          Detail::REASON_SESSION_FULL);
       failure.detail.set_retry_after_ms(kFullRetryMs);
       return failure;
     }
     case v1::CommandResult::REFUSAL_NUMBER_REUSED:
-      return SessionRefusal(StatusCode::kInvalidArgument, "another request of the session has had this number",
+      return SessionRefusal(StatusCode::kInvalidArgument, "another request of the session has already used this number",
                             Detail::REASON_NUMBER_REUSED);
     case v1::CommandResult::REFUSAL_SETTLED:
-      return SessionRefusal(StatusCode::kAborted, "the request was settled before it came", Detail::REASON_SETTLED);
+      return SessionRefusal(StatusCode::kAborted,
+                            "the request was cancelled by an Outcome call with settle before it arrived",
+                            Detail::REASON_SETTLED);
     case v1::CommandResult::REFUSAL_TOO_MANY_SESSIONS: {
       Failure failure =
-          SessionRefusal(StatusCode::kResourceExhausted, "the cluster has as many sessions as it may; some will expire",
+          SessionRefusal(StatusCode::kResourceExhausted,
+                         "the cluster is at its limit of sessions; reuse sessions, or try again when some have expired",
                          Detail::REASON_TOO_MANY_SESSIONS);
       failure.detail.set_retry_after_ms(kTooManyRetryMs);
       return failure;
     }
     default:
       return NotExecuted(StatusCode::kInvalidArgument,
-                         "the store does not know such a command; run the same version of decreed "
-                         "on all nodes");
+                         "the store does not know this command; run the same version of decreed on all nodes");
   }
 }
 

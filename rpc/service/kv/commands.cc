@@ -58,7 +58,7 @@ Status CheckSessionNumber(const v1::Command& command) {
 
 Status CheckNamesRequest(uint64_t session, uint64_t number) {
   if (session != 0 && number != 0) return OkStatus();
-  return absl::InvalidArgumentError("session and number of the request in question must be given");
+  return absl::InvalidArgumentError("the header must have the session and number of the write to look up");
 }
 
 Status CheckOrder(const v1::RangeRequest& request) {
@@ -68,9 +68,10 @@ Status CheckOrder(const v1::RangeRequest& request) {
   }
   const bool is_by_key = request.sort() == v1::RangeRequest::SORT_KEY;
   if (is_by_key && request.skip() != 0) {
-    return absl::InvalidArgumentError("skip is not for ranges in the order of their keys; go on from a page's next");
+    return absl::InvalidArgumentError("skip cannot be used when sorting by key; continue from the last page's next");
   }
-  if (!is_by_key && request.count_only()) return absl::InvalidArgumentError("a count has no order; leave sort out");
+  if (!is_by_key && request.count_only())
+    return absl::InvalidArgumentError("count_only cannot be sorted; leave sort out");
   return OkStatus();
 }
 
@@ -303,10 +304,10 @@ Status Check(const v1::Command& command) {
     case v1::Command::kOpenSession:
       if (!command.open_session().has_limits()) return absl::InvalidArgumentError("a new session needs its limits");
       if (command.session() == 0) return OkStatus();
-      return absl::InvalidArgumentError("a session's id is given to it, not chosen; leave it out");
+      return absl::InvalidArgumentError("the cluster assigns the session id; leave it out");
     case v1::Command::kCompact:
       if (command.session() == 0) return kv::CheckCommand(command);
-      return absl::InvalidArgumentError("a compaction belongs to no session; leave it out");
+      return absl::InvalidArgumentError("a compaction cannot belong to a session; leave the session out");
     case v1::Command::kJump:
       if (command.jump().revision_min() != 0) return kv::CheckCommand(command);
       return absl::InvalidArgumentError("a revision jump needs revision_min");
@@ -314,7 +315,7 @@ Status Check(const v1::Command& command) {
       return absl::InvalidArgumentError("only the leader itself expires leases");
     case v1::Command::kCloseSession:
       if (command.session() != 0) return OkStatus();
-      return absl::InvalidArgumentError("the session to close is not given");
+      return absl::InvalidArgumentError("the header must name the session to close");
     case v1::Command::kSettle:
       return CheckNamesRequest(command.session(), command.number());
     default:
@@ -333,19 +334,19 @@ Status CheckReadMode(v1::ReadMode read, const v1::Freshness& freshness) {
     return absl::InvalidArgumentError("a bounded read needs freshness.staleness_max_us, of 1 or more");
   }
   if (read != v1::READ_MODE_BOUNDED && (freshness.staleness_max_us() != 0 || freshness.or_linearizable())) {
-    return absl::InvalidArgumentError("only a bounded read has staleness_max_us or or_linearizable");
+    return absl::InvalidArgumentError("only a bounded read may have staleness_max_us or or_linearizable");
   }
   if (read != v1::READ_MODE_AT_LEAST && freshness.wait_max_us() != 0) {
-    return absl::InvalidArgumentError("only an at-least read has wait_max_us");
+    return absl::InvalidArgumentError("only an at-least read may have wait_max_us");
   }
   if (freshness.at_least().empty()) {
     if (read != v1::READ_MODE_AT_LEAST) return OkStatus();
-    return absl::InvalidArgumentError("an at-least read needs freshness.at_least, the token of an earlier answer");
+    return absl::InvalidArgumentError("an at-least read needs freshness.at_least, the token of an earlier response");
   }
   if (read == v1::READ_MODE_STALE)
-    return absl::InvalidArgumentError("a stale read has no token; read at-least instead");
+    return absl::InvalidArgumentError("a stale read cannot have a read token; use the mode at-least");
   if (ReadToken::Decode(freshness.at_least()).has_value()) return OkStatus();
-  return absl::InvalidArgumentError("the token is malformed; pass that of an answer's header as it is");
+  return absl::InvalidArgumentError("the read token is malformed; pass the token of a response header unchanged");
 }
 
 Status Check(const v1::GetRequest& request) {

@@ -23,8 +23,8 @@ static_assert(kClientBytesMax <= kv::kOwnerBytesMax, "a client owns its sessions
 
 // The longest deadline that is honoured.
 constexpr Duration kTimeLeftMax = Seconds(3600);
-// How long the response to an executed write waits for its previous record: enough for a failover.
-constexpr Duration kRecordWaitMax = Seconds(3);
+// How long the response to an executed write waits for a leader, to get its previous record.
+constexpr Duration kFailoverWait = Seconds(3);
 
 template <typename Request>
 bool MayForward(const Request& request) {
@@ -86,7 +86,9 @@ uint64_t KvService::NewestRevision() const {
 
 std::vector<std::string> KvService::Problems() const {
   if (!writer_.IsOverloaded()) return {};
-  return {"it is sent more writes than the cluster can carry out, and refuses some; send fewer, or see to the disks"};
+  return {
+      "writes arrive faster than the cluster can execute them, and some are rejected; send fewer, or check the disks' "
+      "latency"};
 }
 
 // ---- The door ----
@@ -95,11 +97,12 @@ std::optional<Failure> KvService::WhyNotIn(const Status& check, Duration time_le
                                            const Admission& admission) const {
   if (!check.ok()) return RejectionOf(check);
   if (time_left <= Duration::zero()) {
-    return NotExecuted(StatusCode::kDeadlineExceeded, "the deadline has passed on arrival");
+    return NotExecuted(StatusCode::kDeadlineExceeded, "the deadline had passed when the request arrived");
   }
   if (has_place) return std::nullopt;
   return Overloaded(StrCat(leadership_.Name(), " has ", admission.requests(), " requests of ", admission.bytes(),
-                           " bytes without an answer, and takes no more of this client's"));
+                           " bytes in flight, and this client has used up its share; send fewer at a time, or raise "
+                           "--requests-max or --pending-max"));
 }
 
 template <typename AnyCall>
@@ -207,10 +210,9 @@ void KvService::FinishTelling(const CallPtr<Request, Response>& call, const v1::
   if (HasRecords(result)) return TellWhenRoom(call, result);
   RARE_CASE("a write's previous record has not come here yet");
   // Whatever may be read now by a linearizable read includes the records. If nothing may, they are omitted.
-  Duration wait = call->answer_by() - loop_.Now();
-  if (!call->Identity().WaitsForLeader()) wait = std::min(wait, kRecordWaitMax);
-  reader_.Start({.time_left = wait, .requester = call.get(), .outlasts_election = true},
-                [this, call, result](const std::optional<Failure>&, const Assurance&) { TellWhenRoom(call, result); });
+  reader_.Start(
+      {.time_left = call->answer_by() - loop_.Now(), .requester = call.get(), .leader_wait_min = kFailoverWait},
+      [this, call, result](const std::optional<Failure>&, const Assurance&) { TellWhenRoom(call, result); });
 }
 
 template <typename Request, typename Response>
@@ -264,7 +266,8 @@ bool KvService::HasRecords(const v1::CommandResult& result) const {
 
 void KvService::OnForwarded(const ForwardedCall& call) {
   std::optional<v1::Command> command = kv::ParseCommand(call.command());
-  const Status check = command.has_value() ? Check(*command) : absl::InvalidArgumentError("no command is forwarded");
+  const Status check =
+      command.has_value() ? Check(*command) : absl::InvalidArgumentError("the forwarded command is malformed");
   const std::string from = StrCat(call.from().value());
   const Admission::ClientPtr peer = forwarded_.Find(from);
   auto place = std::make_shared<Admission::Place>(forwarded_.Enter(peer, Admission::BytesOf(call.command().size())));
@@ -409,9 +412,9 @@ void KvService::AnswerOutcome(const OutcomeCall& call) {
   const kv::RequestFate fate = machine_.FateOf(header.session(), header.number(), result);
   if (fate == kv::RequestFate::kUnknownSession ||
       machine_.HidesSession(access_.RightsOf(call->Identity()), header.session())) {
-    Failure failure = OutcomeUnknown(StatusCode::kNotFound,
-                                     "the session has expired or was closed; what became of its requests is not known "
-                                     "any more");
+    Failure failure =
+        OutcomeUnknown(StatusCode::kNotFound,
+                       "the session has expired or was closed, so the outcome of its requests is no longer known");
     failure.detail.set_reason(v1::ErrorDetail::REASON_SESSION_UNKNOWN);
     return call->Fail(failure);
   }

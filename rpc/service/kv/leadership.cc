@@ -39,7 +39,7 @@ Failure Leadership::WithLeader(Failure failure) const {
 }
 
 Failure Leadership::NotLeading(const char* verdict) const {
-  return WithReason(NotExecuted(StatusCode::kUnavailable, StrCat(Name(), " does not lead"), verdict),
+  return WithReason(NotExecuted(StatusCode::kUnavailable, StrCat(Name(), " is not the leader"), verdict),
                     v1::ErrorDetail::REASON_NOT_LEADER);
 }
 
@@ -52,9 +52,9 @@ std::string Leadership::WhyNoLeader() const {
   if (leader != paxos::kNoNode && IsJumpPending()) {
     return "the restored cluster has not advanced its revision yet; if this lasts, see `decree health` for a full disk";
   }
-  if (leader == self()) return StrCat("no leader: ", Name(), " is handing leadership over; ask another node");
+  if (leader == self()) return StrCat("no leader: ", Name(), " is transferring leadership; try another node");
   if (leader == paxos::kNoNode) {
-    return StrCat("no leader: ", Name(), " hears a quorum of the cluster, but no leader; ask another node");
+    return StrCat("no leader: ", Name(), " has not heard from a leader yet; try again, or try another node");
   }
   return StrCat(Name(), " cannot reach the leader n", leader.value());
 }
@@ -71,9 +71,9 @@ Failure Leadership::NotConfirmed() const {
     return NoLeader(StrCat(kNotServed, MayServe() ? kStaleWouldBe : "").c_str());
   }
   if (leader == self())
-    return AskAnother(StrCat("no quorum has confirmed in time that ", Name(), " leads"), kNotServed);
-  return AskAnother(StrCat(Name(), " has not learnt in time all that the leader n", leader.value(),
-                           " knows, because it is behind or cannot reach it"),
+    return AskAnother(StrCat("no quorum confirmed in time that ", Name(), " is still the leader"), kNotServed);
+  return AskAnother(StrCat(Name(), " did not catch up with the leader n", leader.value(),
+                           " in time, because it is behind or cannot reach it"),
                     kNotServed);
 }
 
@@ -81,32 +81,34 @@ Failure Leadership::TooStale(std::optional<Duration> staleness, Duration bound) 
   const auto text = [](Duration duration) {
     return absl::FormatDuration(absl::Microseconds(ToMicrosecondsUp(duration)));
   };
-  const std::string proven = staleness.has_value() ? StrCat("only that its state is at most ", text(*staleness), " old")
-                                                   : "nothing about the age of its state";
-  Failure failure = NotExecuted(StatusCode::kUnavailable, StrCat(Name(), " can prove ", proven, ", and the bound is ",
-                                                                 text(bound), "; allow more, or ask the leader"));
+  const std::string proven =
+      staleness.has_value() ? StrCat("a staleness of ", text(*staleness), " at best") : "no bound on its staleness";
+  Failure failure =
+      NotExecuted(StatusCode::kUnavailable, StrCat(Name(), " can guarantee ", proven, ", but the read allows ",
+                                                   text(bound), "; raise the bound, or read from the leader"));
   failure.detail.set_reason(v1::ErrorDetail::REASON_TOO_STALE);
   if (staleness.has_value()) failure.detail.set_staleness_us(ToMicrosecondsUp(*staleness));
   return failure;
 }
 
 Failure Leadership::Behind(uint64_t newest, uint64_t needed) const {
-  Failure failure = AskAnother(StrCat(Name(), " has revision ", newest, " and has not caught up with the token's, ",
-                                      needed, LiveLeader() == paxos::kNoNode ? "; " + WhyNoLeader() : ""),
-                               kNotServed);
+  Failure failure =
+      AskAnother(StrCat(Name(), " is at revision ", newest, " and has not caught up with the read token's revision ",
+                        needed, LiveLeader() == paxos::kNoNode ? "; " + WhyNoLeader() : ""),
+                 kNotServed);
   failure.detail.set_newest_revision(newest);
   return failure;
 }
 
 Failure Leadership::LeaderTooOld() const {
   Failure failure = NotExecuted(StatusCode::kFailedPrecondition,
-                                "quorum reads need a leader of version 0.5.0: upgrade all nodes", kNotServed);
+                                "the leader's version does not support quorum reads; upgrade all nodes", kNotServed);
   failure.detail.set_reason(v1::ErrorDetail::REASON_NOT_UPGRADED);
   return failure;
 }
 
 Failure Leadership::NoMember() const {
-  return AskAnother(StrCat(Name(), " serves nothing: ", replica().Obstacles().front()));
+  return AskAnother(StrCat(Name(), " cannot serve requests: ", replica().Obstacles().front()));
 }
 
 Failure Leadership::NoUsableStore(const char* verdict) const {
@@ -118,8 +120,8 @@ Failure Leadership::NoUsableStore(const char* verdict) const {
 Failure Leadership::NotUpgraded(uint32_t needed) const {
   Failure failure = NotExecuted(
       StatusCode::kFailedPrecondition,
-      StrCat("this needs feature level ", needed, ", and as far as ", Name(), " knows the cluster has level ", Level(),
-             ": upgrade all nodes, then run `decree upgrade finish`"),
+      StrCat("the request needs feature level ", needed, ", but ", Name(), " reports that the cluster has level ",
+             Level(), ": upgrade all nodes, then run `decree upgrade finish`"),
       kNotCarriedOut);
   failure.detail.set_reason(v1::ErrorDetail::REASON_NOT_UPGRADED);
   return failure;
@@ -140,8 +142,8 @@ Failure Leadership::DiskFull(paxos::Room needed) const {
   Failure failure = NotExecuted(
       StatusCode::kResourceExhausted,
       StrCat("the disk or the --store-quota of n", full->node.value(), " lacks ", full->disk.missing_bytes >> 20,
-             " MiB of room at ", full->disk.directory, " (`decree health` has the remedy)",
-             takes_deletes ? "; deletes and reads go on" : "; reads go on"),
+             " MiB of free space at ", full->disk.directory, " (`decree health` has the remedy)",
+             takes_deletes ? "; deletes and reads still work" : "; reads still work"),
       kNotCarriedOut);
   failure.detail.set_reason(v1::ErrorDetail::REASON_DISK_FULL);
   return failure;
@@ -160,7 +162,7 @@ Failure Leadership::RightsUnknown() const {
 
 Failure Leadership::Closing() const {
   return AskAnother(
-      StrCat(Name(), " is shutting down; what it has not answered was not carried out. Ask another node"));
+      StrCat(Name(), " is shutting down, and did not execute the requests that have no response; try another node"));
 }
 
 }  // namespace decree::rpc

@@ -13,8 +13,8 @@ namespace decree::rpc {
 namespace {
 
 Failure ForeignToken(const std::string& why) {
-  Failure failure = NotExecuted(absl::StatusCode::kFailedPrecondition,
-                                StrCat(why, "; what it has seen may not be here, so drop it and read anew"));
+  Failure failure =
+      NotExecuted(absl::StatusCode::kFailedPrecondition, StrCat(why, "; discard the token, and read again"));
   failure.detail.set_reason(v1::ErrorDetail::REASON_FOREIGN_TOKEN);
   return failure;
 }
@@ -125,13 +125,13 @@ class Reader::Read : public std::enable_shared_from_this<Read> {
     const Requester* const requester = request_.requester;
     return requester != nullptr && !IsLocal(request_.demand.mode) && !requester->IsGone() &&
            !reader_.node_.replica().is_halted() &&
-           (request_.outlasts_election || requester->Identity().WaitsForLeader());
+           (reader_.loop_.Now() - waits_since_ < request_.leader_wait_min || requester->Identity().WaitsForLeader());
   }
 
   void GiveUp() {
-    // Such a caller has no tokens. The revision is this node's own addition to a read that must work without a quorum.
+    // Unless such a caller chose a read mode, this node added the revision to a read that must work without a quorum.
     if (behind_.has_value() && leadership_.MayServe() && request_.requester != nullptr &&
-        request_.requester->Identity().never_retries) {
+        request_.requester->Identity().never_retries && request_.requester->Identity().read_mode.empty()) {
       return End(std::nullopt, {.mode = v1::READ_MODE_STALE});
     }
     Fail(behind_.has_value() ? leadership_.Behind(reader_.revision(), request_.demand.revision)
@@ -140,10 +140,10 @@ class Reader::Read : public std::enable_shared_from_this<Read> {
 
   void FailForToken() {
     if (reader_.HasForeignToken(request_)) {
-      return Fail(ForeignToken("the token is of another cluster, or older than a restore from a backup"));
+      return Fail(ForeignToken("the read token is from another cluster, or older than a restore from a backup"));
     }
-    Fail(ForeignToken(StrCat("the token is of revision ", request_.demand.revision, ", but the cluster's newest is ",
-                             reader_.revision())));
+    Fail(ForeignToken(StrCat("the read token is for revision ", request_.demand.revision,
+                             ", but the cluster's newest is ", reader_.revision())));
   }
 
   void Fail(Failure failure) { End(leadership_.WithLeader(std::move(failure)), {}); }

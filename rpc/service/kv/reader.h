@@ -31,8 +31,8 @@ struct ReadRequest {
   Duration time_left;
   // Decides whether the read waits for a leader. May be null, and must live as long as the read's `done`.
   const Requester* requester = nullptr;
-  // Waits for a leader regardless of the requester, because the client cannot send this read to another node.
-  bool outlasts_election = false;
+  // The least time to wait for a leader, for a read that the client cannot send to another node.
+  Duration leader_wait_min = Duration::zero();
 
   // `freshness` must have been checked.
   static ReadRequest Of(v1::ReadMode mode, const v1::Freshness& freshness, bool may_ask, Duration time_left);

@@ -100,8 +100,9 @@ class Scans::Scan : public std::enable_shared_from_this<Scan<Request, Response>>
 
   std::optional<Failure> FindObstacle() const {
     if (call_->IsGone() || scans_.loop_.RoughlyNow() >= call_->answer_by()) {
-      return NotExecuted(absl::StatusCode::kDeadlineExceeded,
-                         "this or other ranges were read until the deadline had passed", kNotServed);
+      return NotExecuted(
+          absl::StatusCode::kDeadlineExceeded,
+          "the deadline passed while the range was queued or being read; narrow it, or raise the timeout", kNotServed);
     }
     // Meanwhile the state may have been given up, or found to be wrong.
     if (!scans_.leadership_.MayServe()) return scans_.leadership_.NoMember();
@@ -110,8 +111,8 @@ class Scans::Scan : public std::enable_shared_from_this<Scan<Request, Response>>
     const uint64_t newest = scans_.machine_.state().revision;
     if (AskedRevision() > newest && IsLocal(assurance_.mode)) {
       return NotExecuted(absl::StatusCode::kUnavailable,
-                         StrCat("revision ", AskedRevision(), " is not made yet here, where the newest is ", newest,
-                                "; this node may be behind"));
+                         StrCat("revision ", AskedRevision(), " has not reached this node, whose newest is ", newest,
+                                "; try the leader"));
     }
     return std::nullopt;
   }

@@ -23,19 +23,19 @@ bool HasReadOptions(const Request& request) {
 
 Status CheckRangeOptions(const v1::RangeRequest& range) {
   if (range.revision() == 0 && range.page_bytes() == 0 && range.skip() == 0 && !range.packed()) return Check(range);
-  return InvalidArgumentError("a range in a transaction has no revision, page_bytes or skip, and is not packed");
+  return InvalidArgumentError("a range in a transaction must not set revision, page_bytes, skip or packed");
 }
 
 Status CheckOptions(const TxnOperation& operation) {
   const auto has_header = [](const auto&... writes) { return (writes.has_header() || ...); };
   if (has_header(operation.put(), operation.delete_(), operation.delete_range(), operation.put_if_absent(),
                  operation.add(), operation.max(), operation.min(), operation.append(), operation.txn())) {
-    return InvalidArgumentError("only the whole transaction has a header, and with it a guard");
+    return InvalidArgumentError("only the outermost transaction may have a header or a guard");
   }
   const auto has_mode = [](const auto&... reads) { return (HasReadOptions(reads) || ...); };
   if (has_mode(operation.get(), operation.range(), operation.txn()) || operation.get().no_forwarding() ||
       operation.range().no_forwarding()) {
-    return InvalidArgumentError("only the whole transaction has a read mode, or no_forwarding");
+    return InvalidArgumentError("only the outermost transaction may have a read mode or no_forwarding");
   }
   if (operation.has_range()) return CheckRangeOptions(operation.range());
   return operation.has_txn() ? CheckLists(operation.txn()) : OkStatus();
@@ -109,7 +109,7 @@ Status CheckOptions(const v1::TxnRequest& request) {
   RETURN_IF_ERROR(kv::CheckAtMost("the transaction's size in bytes", request.ByteSizeLong(), kv::kTransactionBytesMax));
   RETURN_IF_ERROR(CheckReadMode(request.read(), request.freshness()));
   if (HasReadOptions(request) && !kv::IsReadOnly(request)) {
-    return InvalidArgumentError("a transaction that may write has no read mode; leave it out");
+    return InvalidArgumentError("a transaction that may write cannot have a read mode; leave it out");
   }
   return CheckLists(request);
 }

@@ -115,11 +115,10 @@ class Writer::Write final : public WriteLine::Job, public std::enable_shared_fro
     // No revision is 0. Without this check, an empty message would count as a success.
     if (!end.result.ParseFromString(end.result_bytes) || end.result.revision() == 0) {
       CHECK(node != writer_.leadership_.self()) << "the state machine's own answer";
-      return Fail(OutcomeUnknown(StatusCode::kInternal,
-                                 StrCat("n", node.value(),
-                                        " has answered with what is no result; run the same "
-                                        "version of decreed on all nodes"),
-                                 kMayHappen));
+      return Fail(OutcomeUnknown(
+          StatusCode::kInternal,
+          StrCat("n", node.value(), " sent a malformed result; run the same version of decreed on all nodes"),
+          kMayHappen));
     }
     if (end.result.refusal() != v1::CommandResult::REFUSAL_NONE) return Fail(RefusalOf(end.result));
     Finish();
@@ -175,7 +174,7 @@ class Writer::Write final : public WriteLine::Job, public std::enable_shared_fro
 
   void OnShed() override {
     writer_.counts_.set_shed(writer_.counts_.shed() + 1);
-    Shed("newer ones go first");
+    Shed("this one was queued for longer than --queue-delay");
   }
 
   static bool IsGone(const Waiter& waiter) {
@@ -198,7 +197,7 @@ class Writer::Write final : public WriteLine::Job, public std::enable_shared_fro
     writer_.counts_.set_expired(writer_.counts_.expired() + 1);
     // Otherwise it has waited for a slow slot, and not behind others.
     const bool is_overload = is_crowded || waited_before_ > in_line;
-    is_overload ? Shed("this one would not be answered before its deadline") : Fail(NoTurnInTime());
+    is_overload ? Shed("this one would not finish before its deadline") : Fail(NoTurnInTime());
     return true;
   }
 
@@ -245,11 +244,10 @@ class Writer::Write final : public WriteLine::Job, public std::enable_shared_fro
         RARE_CASE("a write lost its leader and looks for the next");
         return WaitForLeader();
       case ProposalEnd::Kind::kUnknown:
-        return Fail(
-            OutcomeUnknown(StatusCode::kUnavailable,
-                           StrCat(writer_.leadership_.Name(),
-                                  " leads no more, and cannot tell what has become of the write; ask another node"),
-                           kMayHappen));
+        return Fail(OutcomeUnknown(
+            StatusCode::kUnavailable,
+            StrCat(writer_.leadership_.Name(), " lost leadership before the write was confirmed; try another node"),
+            kMayHappen));
       case ProposalEnd::Kind::kOverloaded:
         crowded_ = writer_.leadership_.self();
         // A forwarded write waits at the node that forwarded it, not here.
@@ -333,7 +331,7 @@ class Writer::Write final : public WriteLine::Job, public std::enable_shared_fro
     Fail(OutcomeUnknown(
         StatusCode::kUnavailable,
         StrCat("n", forwarded_to_.value(),
-               ", to which the write was forwarded, has not answered, and cannot be reached or leads no more"),
+               ", to which the write was forwarded, became unreachable or lost leadership before it responded"),
         kMayHappen));
   }
 
@@ -386,7 +384,7 @@ class Writer::Write final : public WriteLine::Job, public std::enable_shared_fro
       case State::kForwarded:
         return OutcomeUnknown(StatusCode::kDeadlineExceeded,
                               StrCat("n", forwarded_to_.value(), ", to which ", name,
-                                     " has forwarded the write, did not answer before the deadline"),
+                                     " forwarded the write, did not respond before the deadline"),
                               kMayHappen);
       case State::kInLine:
         return NoTurnInTime();
@@ -404,7 +402,7 @@ class Writer::Write final : public WriteLine::Job, public std::enable_shared_fro
     const Leadership& leadership = writer_.leadership_;
     if (waits_for_disk_) return leadership.DiskFull(needed_);
     return NotExecuted(StatusCode::kDeadlineExceeded,
-                       StrCat("the deadline has passed before ", leadership.Name(), " could ",
+                       StrCat("the deadline passed before ", leadership.Name(), " could ",
                               leadership.IsOwn() ? "propose" : "forward", " the write"),
                        kNotCarriedOut);
   }
@@ -560,7 +558,8 @@ bool Writer::IsOverloaded() const { return loop_.Now() < shed_at_ + kTellOverloa
 std::optional<Failure> Writer::ShedUnread() {
   if (loop_.RoughlyNow() >= shed_at_ + kShedUnreadFor) return std::nullopt;
   counts_.set_shed(counts_.shed() + 1);
-  return ShedFailure(leadership_, "this one was not read, because its connection has another under way");
+  return ShedFailure(leadership_,
+                     "this large one was rejected unread, because its connection has another call in flight");
 }
 
 void Writer::TryLater(std::shared_ptr<Write> write) {

@@ -240,7 +240,7 @@ TEST_F(HostileTest, AnswersThatWereReadHoldNoRoom) {
   }
   const auto get = cluster_.NewClientOf(leader_, Seconds(5))->Get(kLarge);
   EXPECT_TRUE(get.ok()) << get.status();
-  EXPECT_THAT(cluster_.Log(leader_), testing::Not(testing::HasSubstr("is cut off")));
+  EXPECT_THAT(cluster_.Log(leader_), testing::Not(testing::HasSubstr("is disconnected")));
 }
 
 // A write is carried out all the same, and says what it leaves out; its session tells that later.

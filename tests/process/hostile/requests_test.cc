@@ -209,7 +209,7 @@ TEST_F(HostileTest, RangesOfOneClientDelayThoseOfOthersLittle) {
   std::vector<Duration> waits;
   for (int i = 0; i < 5; ++i) waits.push_back(wait_of(present));
   std::sort(waits.begin(), waits.end());
-  std::cout << "others waited for " << ToMilliseconds(waits.front()) << " to " << ToMilliseconds(waits.back())
+  std::cout << "other clients waited for " << ToMilliseconds(waits.front()) << " to " << ToMilliseconds(waits.back())
             << " ms, and one of the many takes " << ToMilliseconds(alone) << " ms\n";
   EXPECT_LT(waits[waits.size() / 2], 50 * alone) << "behind a thousand";
 }
@@ -264,7 +264,7 @@ TEST_F(HostileTest, CallsThatSayNothing) {
   const HalfMessages silent(cluster_.Endpoint(leader_), "/decree.v1.KV/Put", {.connections = 120, .calls = 250});
   std::this_thread::sleep_for(std::chrono::seconds(2));
   EXPECT_THAT(ProblemsIn(cluster_.StatusOf(leader_)),
-              testing::Contains(testing::HasSubstr("as many calls under way as it may")));
+              testing::Contains(testing::HasSubstr("has used up its share of the node's")));
   ExpectOthersServed();
   EXPECT_LT(cluster_.PeakBytes(leader_), 256 * kMiB);
 }

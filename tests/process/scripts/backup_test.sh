@@ -35,11 +35,11 @@ for ((round = 0; round < (is_long ? 3 : 1); round++)); do
   wait "$saving" || { cat "$work/err"; fail "no backup while n$((round + 1)) died"; }
   old start $((round + 1))
 done
-expect 0 decree backup --verify "$work/backup" && says "sound: a backup of cluster 'local'"
+expect 0 decree backup --verify "$work/backup" && says "valid: a backup of cluster 'local'"
 expect 0 decree export "$work/keys"
 token=$(decree get colour --json | sed 's/.*"token":"\([^"]*\)".*/\1/')
 head -c 1000000 "$work/backup" >"$work/cut"
-expect 1 decree backup --verify "$work/cut" && says "$work/cut: the backup is damaged behind byte .* cut short"
+expect 1 decree backup --verify "$work/cut" && says "$work/cut: the backup is damaged after byte .* truncated"
 
 # ---- A new cluster has everything, history too, and goes on above ----
 expect 0 new up --base-port "$((port + 10))" --backup "$work/backup"
@@ -73,7 +73,7 @@ alone=(--data "$work/alone" --cluster local --node 1 --member "1=127.0.0.1:$((po
 expect 0 decreed restore "$work/backup" "${alone[@]}" && says "from the same file"
 # As if it had been killed before the end.
 rm -r "$work"/alone/store*
-expect 1 decreed serve --data "$work/alone" && says "was not restored to its end" && says "decreed restore"
+expect 1 decreed serve --data "$work/alone" && says "backup is incomplete" && says "decreed restore"
 expect 1 decreed restore "$work/cut" --data "$work/new/n1" --cluster local --node 1 --member 1=127.0.0.1:1,127.0.0.1:2
 [ ! -e "$work/new/n1" ] || fail "a damaged backup has left a directory"
 members=()
@@ -96,7 +96,7 @@ until decree get last --read stale --endpoints "127.0.0.1:$((port + 2))" >/dev/n
 for n in 1 2 3; do old kill "$n"; done
 rm -r "$work/old/n1" "$work/old/n2"
 cp -r "$work/old/n3" "$work/before"
-expect 0 decreed backup "$work/rest" --data "$work/old/n3" && says "everything up to slot" && says "are missing"
+expect 0 decreed backup "$work/rest" --data "$work/old/n3" && says "all chosen writes up to slot" && says "are missing"
 expect 0 new up --base-port "$((port + 10))" --backup "$work/rest"
 export DECREE_ENDPOINTS=$(endpoints "$((port + 10))")
 expect 0 decree get last && says acknowledged

@@ -16,22 +16,22 @@ revision=$(sed -n '1s/.*revision \([0-9]*\),.*/\1/p' "$work/keys")
 expect 0 decree import "$work/keys" && says "imported 2000 keys"
 # As it was before that.
 expect 0 decree export - --prefix key --revision "$revision" && cmp "$work/out" "$work/keys"
-expect 1 decree export - --revision 1000000 && says "is not made yet"
+expect 1 decree export - --revision 1000000 && says "does not exist yet"
 # A part is gone on with, behind its last whole line, at its revision; not with that of another export.
 expect 0 decree del key10999
 expect 0 decree put key10500 changed
 head -n 1000 "$work/keys" >"$work/again.part"
 printf 'key10999\tcut of' >>"$work/again.part"
-expect 1 decree export "$work/again" --resume && says 'left of another export: cluster "local", revision [0-9]*, prefix "key"'
-expect 1 decree export "$work/again" --resume --prefix key --revision 1 && says "left of another export"
-expect 0 decree export "$work/again" --resume --prefix key && says "behind 999 keys" && says "exported 2000 keys"
+expect 1 decree export "$work/again" --resume && says 'left over from another export: cluster "local", revision [0-9]*, prefix "key"'
+expect 1 decree export "$work/again" --resume --prefix key --revision 1 && says "left over from another export"
+expect 0 decree export "$work/again" --resume --prefix key && says "after 999 keys" && says "exported 2000 keys"
 cmp "$work/again" "$work/keys" || fail "an export that was gone on with differs"
 # Another cluster may have the same name.
 head -n 999 "$work/keys" | sed '1s/, id [0-9]*/, id 1/' >"$work/again.part"
 expect 1 decree export "$work/again" --resume --prefix key && says 'another cluster "local"'
 head -n 999 "$work/keys" >"$work/again.part"
 printf 'key10998\tother\n' >>"$work/again.part"
-expect 1 decree export "$work/again" --resume --prefix key && says "does not end with a key and value that there were"
+expect 1 decree export "$work/again" --resume --prefix key && says "ends with a record that does not match the store"
 rm "$work/again.part"
 [ ! -e "$work/again.part" ] || fail "the part is still there"
 expect 0 decree export "$work/again" --resume --prefix key --json --read stale && says '"exported":1999'
@@ -54,7 +54,7 @@ expect 0 decree put zz 2
 expect 0 decree export "$work/long" --prefix zz && says "exported 2 keys"
 mv "$work/long" "$work/long.part"
 sed -i '$d' "$work/long.part"
-expect 0 decree export "$work/long" --resume --prefix zz && says "behind 2 keys" && says "exported 2 keys"
+expect 0 decree export "$work/long" --resume --prefix zz && says "after 2 keys" && says "exported 2 keys"
 # One that was cut off is not taken for a whole one, and nothing of it is imported.
 head -n -1 "$work/keys" >"$work/cut"
 revision=$(decree put a 1 | sed 's/revision \([0-9]*\),.*/\1/')
@@ -72,8 +72,8 @@ expect 0 decree import "$work/lines" --from-line 3 && says "imported 2 keys"
 expect 0 decree get b && [ "$(cat "$work/out")" = 2 ]
 expect 1 decree import "$work/absent" && says "cannot be read: No such file"
 expect 1 decree import "$work/lines" --from-line 9 && says "is beyond the end: there are 5 lines"
-expect 2 decree import "$work/lines" --from-line 0 && says "0 is not allowed; allowed is 1 or more"
-expect 1 decree import /dev/zero && says "line 1: it has more bytes than any key and value can have"
+expect 2 decree import "$work/lines" --from-line 0 && says "0 is not allowed; it must be 1 or more"
+expect 1 decree import /dev/zero && says "line 1: the record exceeds the size limits of a key and a value"
 printf 'a\t1\r\n' >"$work/lines"
 iconv -t utf-16 "$work/lines" | gzip | expect 0 decree import -
 expect 0 decree get a && [ "$(cat "$work/out")" = 1 ]
@@ -81,7 +81,7 @@ printf '\357\273\277if value a > 05\rget a\rend\r' >"$work/lines"
 expect 0 decree txn "$work/lines" && says "write .number. for .value."
 expect 4 decree txn <<<$'if number a > 5\nend' && never_says warning
 printf 'a\t\\\303\251\n' >"$work/lines"  # a letter of two bytes behind a backslash
-expect 1 decree import "$work/lines" --json && says '"may_have_happened":false' && says "is no escape"
+expect 1 decree import "$work/lines" --json && says '"may_have_happened":false' && says "is not a valid escape"
 # The last line of a key wins, however many are under way.
 for ((i = 0; i < 3000; i++)); do printf 'again\t%d\n' "$i"; done >"$work/lines"
 expect 0 decree import "$work/lines"
@@ -114,4 +114,4 @@ expect 0 decree import /dev/null && says "the input has no keys"
 expect 0 decree compact
 # An export that compaction has overtaken cannot be gone on with.
 head -n 1000 "$work/keys" >"$work/late.part"
-expect 1 decree export "$work/late" --resume --prefix key && says "was compacted.*begin anew, or use .decree backup"
+expect 1 decree export "$work/late" --resume --prefix key && says "was compacted.*export again, or use .decree backup"

@@ -21,10 +21,10 @@ for mode in quorum "at-least=$token" bounded=1m; do
 done
 expect 0 decree get colour --or-linearizable --read bounded=1us && says blue
 expect 1 decree get colour --read "at-least=fffff$token" && says "the cluster's newest is 2"
-expect 2 decree get colour --read at-least=null && says '"null" is no token'
+expect 2 decree get colour --read at-least=null && says '"null" is not a read token'
 expect 2 decree get colour --read bounded=0 && says "must be above 0"
 expect 2 decree get colour --read bounded=200 && says "needs a unit, such as 200ms"
-expect 2 decree get colour --read at-least=5 && says "is no token" && never_says "has its default"
+expect 2 decree get colour --read at-least=5 && says "is not a read token" && never_says "its default applies"
 expect 0 decree get colour --read 0 --json && says '"read":"linearizable"'
 expect 0 decree get colour --read 1 --json && says '"read":"stale"'
 expect 2 decree get colour --read bounded && says "bounded=DURATION"
@@ -48,7 +48,7 @@ for key in -x --help --endpoints=x get ++ --; do
 done
 expect 0 decree put --json put --timeout 2m get && says '"version":1'
 expect 0 decree help put && says "Usage: decree put"
-expect 1 bash -c '"$DECREE_BIN/decree" put closed x >&-' && says "standard output cannot be written" && says "All else was done"
+expect 1 bash -c '"$DECREE_BIN/decree" put closed x >&-' && says "standard output cannot be written" && says "The command itself succeeded"
 expect 0 decree get closed
 expect 1 bash -c '"$DECREE_BIN/decree" export - >&-' && says "cannot be written"
 [ ! -e /dev/full ] || expect 1 bash -c '"$DECREE_BIN/decree" get put >/dev/full' && says "standard output cannot be written"

@@ -15,14 +15,14 @@ expect 0 decree list --prefix users/ --count && [ "$(cat "$work/out")" = 3 ]
 # Whatever the bytes, the lines are text.
 printf '\357\273\277 \377\376 gr\303\274n' | decree put marked - >/dev/null
 expect 0 decree list marked && [ "$(cat "$work/out")" = $'marked\t\\xef\\xbb\\xbf \\xff\\xfe gr\303\274n' ]
-expect 2 decree list 'users/\q' && says "is no escape"
+expect 2 decree list 'users/\q' && says "is not a valid escape"
 # What it prints is what the others take.
 for key in $(decree list users/ --keys-only) 'C:\\temp' '{}' '[a,b]' '%%'; do
   expect 0 decree put "$key" 1
   expect 0 decree get "$key" && [ "$(cat "$work/out")" = 1 ]
   expect 0 decree list "$key" --keys-only && [ "$(cat "$work/out")" = "$key" ]
 done
-expect 2 decree get 'C:\dir' && says '"\\dir" is no escape'
+expect 2 decree get 'C:\dir' && says '"\\dir" is not a valid escape'
 expect 2 decree list --count --keys-only
 expect 1 decree del --prefix users/ </dev/null && says "add --yes"
 expect 2 decree del --prefix '' --yes && says "the range has no bounds"
@@ -35,7 +35,7 @@ expect 0 decree del --range '\xff\xff' '' --yes && says "END of --range is empty
 expect 0 decree del --range '\xff\xff' '' --yes --json && says '^{"warning":"END of --range is empty'
 expect 0 decree del --range '\xff\xff' '' --yes --open-ended && never_says warning
 expect 2 decree get --prefix users/ && says "write decree list PREFIX"
-expect 2 decree del && says "either KEY, one or several, or --prefix"
+expect 2 decree del && says "either one or more KEYs, or --prefix"
 for key in one two; do expect 0 decree put "$key" 1; done
 expect 3 decree del one three two && says "deleted one at" && says "deleted two at" && says "no such key: three"
 expect 0 decree del --prefix users/ --yes && says "deleted 3 keys"
@@ -58,13 +58,13 @@ expect 0 decree incr n/a && prints 1
 expect 0 decree incr n/a 010 --json && says '"new":11,.*"old":1,'
 expect 4 decree incr n/a -12 --min 0 && says "the counter is at 11"
 expect 4 decree incr n/a --max 11 --json && says '"current":11' && says REASON_OUT_OF_BOUNDS
-expect 2 decree incr n/a 9223372036854775808 && says "no whole number"
+expect 2 decree incr n/a 9223372036854775808 && says "not a whole number"
 expect 0 decree max n/a 5 && prints 11
 expect 0 decree min n/a -5 --previous && prints $'-5\nn/a\t11'
 expect 0 decree append n/b one && says "length 3"
 expect 0 decree append n/b two --json && says '"new_length":6,.*"old_length":3'
 expect 4 decree append n/b s --length-max 6 && says "has 6 bytes"
-expect 4 decree incr n/b && says "not a decimal number"
+expect 4 decree incr n/b && says "not a counter"
 expect 0 decree cas n/c c --expect-version 0
 
 token=$(decree put 'lock@home' me --if-absent | tr -dc 0-9)
@@ -113,7 +113,7 @@ expect 0 decree txn <<<'put t/frozen "for now"'
 expect 4 decree txn "$work/transfer" --json && says '"succeeded":false' && says '"value":"for now".*"operation":"get"'
 expect 0 decree txn --read stale <<<'count none/' && says "^count none/: 0 keys"
 expect 1 decree txn --keys-max 2 <<<'del --prefix t/' && says "budget"
-expect 4 decree txn --guard t/frozen@0 <<<'del t/bob' && says "the guard fails"
+expect 4 decree txn --guard t/frozen@0 <<<'del t/bob' && says "the guard failed"
 expect 2 decree txn <<<$'get a\nput b' && says "standard input:2:6: expected VALUE"
 expect 2 decree txn <<<"put a 'b'" && says "1:7: single quotes"
 expect 2 decree txn <<<$'put a 1\ndel a' && says "then 2: an earlier operation writes the same key"

@@ -11,7 +11,7 @@ lead() { until decree leader transfer "$1" >"$work/out" 2>&1; do sleep 0.1; done
 lead 2
 lead 1
 expect 0 cluster pause 2
-expect 1 decree leader transfer 2 && says "leads again\|n2 was to lead, but has not .* leads"
+expect 1 decree leader transfer 2 && says "is the leader again\|n2 did not take over in time; .* is the leader"
 expect 0 cluster resume 2
 # What cannot simply be repeated has a session, so its fate is known or can be asked.
 lead 1
@@ -31,7 +31,7 @@ expect 0 cluster pid 1 && grep -q "^decreed" "/proc/$(cat "$work/out")/comm"
 # A node that ends at once is told with its reason, and does not count as running.
 expect 0 cluster stop 2
 mv "$work/cluster/n2/log/identity" "$work/identity"
-expect 1 cluster start 2 && says "n2/log/identity is missing; restore it" && says "node 2 has ended"
+expect 1 cluster start 2 && says "n2/log/identity is missing; restore it" && says "node 2 has exited"
 expect 0 cluster stop 2
 mv "$work/identity" "$work/cluster/n2/log/identity"
 # One that finds no quorum is there, and does not serve.

@@ -19,8 +19,8 @@ done
 
 # ---- Wrong use ----
 expect 2 decree
-expect 2 decree get colour --endpoints "127.0.0.1:1;127.0.0.1:2" && says "separated by commas"
-expect 2 "$DECREE_BIN/decree-sim" --runs 0 && says "allowed is 1 or more"
+expect 2 decree get colour --endpoints "127.0.0.1:1;127.0.0.1:2" && says "separate addresses with commas"
+expect 2 "$DECREE_BIN/decree-sim" --runs 0 && says "it must be 1 or more"
 printf '3 7\nseven\n' >"$work/seeds"
 expect 2 "$DECREE_BIN/decree-sim" --seeds-file "$work/seeds" && says 'line 2: it is no line "NODES SEED"'
 expect 2 "$DECREE_BIN/decree-sim" --seeds-file "$work" && says "cannot be read"
@@ -28,9 +28,9 @@ expect 2 "$DECREE_BIN/decree-sim" --seeds-file "$work" && says "cannot be read"
 [ ! -e /dev/full ] || expect 1 bash -c '"$DECREE_BIN/decree-sim" --runs 1 --virtual-seconds 1 >/dev/full'
 expect 2 decree gte colour && says "there is no command gte; did you mean get?"
 expect 2 decree put colour && says "VALUE is required"
-expect 2 decree put colour light blue && says '"blue" is one word too many'
+expect 2 decree put colour light blue && says '"blue" is one argument too many'
 expect 2 decree get --raed stale colour && says "there is no option --raed"
-expect 2 env DECREE_ENDPOINTS= "$DECREE_BIN/decree" get colour && says "DECREE_ENDPOINTS is set in the environment, and empty"
+expect 2 env DECREE_ENDPOINTS= "$DECREE_BIN/decree" get colour && says "DECREE_ENDPOINTS is set in the environment, but empty"
 for nothing in '""' '[""]'; do
   echo "endpoints = $nothing" >"$work/empty.toml"
   expect 2 env -u DECREE_ENDPOINTS "$DECREE_BIN/decree" get colour --config "$work/empty.toml" && says "has no port"
@@ -42,6 +42,6 @@ for program in decreed decree-bench decree-sim decree-bench-report; do
 done
 expect 2 decree get colour --read sometimes && says sometimes
 expect 2 decree get colour --timeout never && says "--timeout is set on the command line"
-expect 2 decree get colour --endpoints nowhere && says '"nowhere" has no port; an address is HOST:PORT'
+expect 2 decree get colour --endpoints nowhere && says '"nowhere" has no port; write HOST:PORT'
 expect 1 decree get colour --endpoints 127.0.0.1:1 --timeout 0.5 && says "cannot connect to 127.0.0.1:1"
-expect 1 decree get colour --endpoints "127.0.0.1:$((port + 100))" && says "this port is for other nodes; clients call 127.0.0.1:$port"
+expect 1 decree get colour --endpoints "127.0.0.1:$((port + 100))" && says "this port is for other nodes; the client address is 127.0.0.1:$port"

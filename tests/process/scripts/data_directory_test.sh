@@ -28,7 +28,7 @@ decree() { timeout 300 "$bin/decree" --endpoints "127.0.0.1:$port" "$@"; }
 # ---- A new disk, and for nobody else ----
 mkdir -p -m 755 "$work/data/lost+found"
 expect 0 init "$work/data"
-expect 1 init "$work/data" && says "it is formatted already"
+expect 1 init "$work/data" && says "the directory is formatted already"
 expect 2 decreed serve --data "$work/data" --cluster other && says "belongs to cluster \"test\""
 expect 2 decreed serve --data "$work/data" --node 2 && says "belongs to node 1"
 mkdir "$work/full" && touch "$work/full/diary"
@@ -115,13 +115,13 @@ fi
 [ "$code" = 1 ] || { cat "$work/err"; fail "it ended with $code"; }
 tail -n 1 "$work/err" | grep -q "the store in $work/data/store is damaged: .* Run .decreed rebuild --data $work/data" ||
   { cat "$work/err"; fail "the last line is not the reason"; }
-expect 0 decreed rebuild --data "$work/data" && says "builds it anew from its log"
+expect 0 decreed rebuild --data "$work/data" && says "rebuilds it from its log"
 serve
 expect 0 decree get colour && [ "$(cat "$work/out")" = blue ]
 stop
 
 # ---- Others that hold no node's data ----
-expect 1 decreed serve --data "$work" && says "there is no node's data in this directory"
+expect 1 decreed serve --data "$work" && says "the directory holds no node's data"
 mkdir "$work/joining" && echo 5 >"$work/joining/joining"
-expect 1 decreed serve --data "$work/joining" && says "decreed join. has not ended here"
+expect 1 decreed serve --data "$work/joining" && says "decreed join. did not finish here"
 echo "all as expected"

@@ -13,7 +13,7 @@ settings() { grep -E '^(# )?[a-z-]+ = ' "$1"; }
 # The options and what is said of each, but not of where it was set.
 options() {
   sed -n '/^# The data directory/,$ p' "$1" |
-    sed -E -e 's/; not set, and has its default$//' -e '/^# (not set, and has its default|set on the command line)$/d'
+    sed -E -e 's/; not set, so its default applies$//' -e '/^# (not set, so its default applies|set on the command line)$/d'
 }
 
 unset DECREED_FRONT_THREADS

@@ -11,7 +11,7 @@ source "$top/tests/process/scripts/expect.sh"
 
 expect 2 "$top/bench/distance.sh" --round-trip 10ms && says "needs a whole number"
 expect 2 "$top/bench/distance.sh" --clients && says "needs whole numbers"
-expect 2 "$top/bench/distance.sh" --far && says "is no option"
+expect 2 "$top/bench/distance.sh" --far && says "is not an option"
 expect 0 "$top/bench/distance.sh" --help && says "By default" && never_says pipefail
 
 reserve_ports

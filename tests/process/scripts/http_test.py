@@ -97,7 +97,7 @@ class Metrics(ClusterTest):
         self.start_cluster()
         follower = self.leader() % 3 + 1
         wire = Wire(self, self.client_address(follower))
-        self.assertIn("does not lead", wire.error("decree.v1.KV/Put", key=b"k", header={"no_forwarding": True}))
+        self.assertIn("is not the leader", wire.error("decree.v1.KV/Put", key=b"k", header={"no_forwarding": True}))
         wire.call("KV/Range", key=b"k")
         wait_for(lambda: "KV/Range" in self.get(follower, "/metrics")[1])
         self.assertNotIn("KV/Put", self.get(follower, "/metrics")[1])

@@ -30,7 +30,7 @@ cp -r "$work/cluster/n4" "$work/gone"
 expect 0 decree member remove n4
 expect 3 decreed serve --data "$work/gone" && says "n4 was removed from the cluster" && says "decreed join"
 expect 0 cluster remove 4
-expect 1 cluster remove 5 && says "one more death"
+expect 1 cluster remove 5 && says "would tolerate no failure"
 expect 0 cluster roll
 # Whoever interrupts it leaves all nodes running.
 for pause in 0.3 0.4 0.5 0.6 0.7 0.8; do
@@ -47,7 +47,7 @@ to_join() {  # NODE OPTION...: sets $command to what a machine does that is to b
     --peer-address "$(peer "$1")" --client-address "$(client "$1")" "${@:2}")
 }
 join() { to_join "$@"; timeout 300 "${command[@]}"; }
-expect 1 join 6 --replace n9 && says "no member was ever called n9"
+expect 1 join 6 --replace n9 && says "the cluster has never had a member n9"
 expect 1 decreed join --data "$work/n6" --endpoints "$(client 1)" --peer-address "$(peer 3)" \
   --client-address "$(client 6)" && says "the same address"
 # It may be killed at any moment, and is the same member when it is tried again.
@@ -60,7 +60,7 @@ for ((i = 0; i < 20; i++)); do
 done
 [ -f "$work/n6/log/identity" ] || expect 0 join 6
 expect 0 decree member list && says "^n6 *no " && never_says "^n7 "
-expect 1 join 6 && says "formatted already, for node 6" && says "is to take its place"
+expect 1 join 6 && says "formatted already, for node 6" && says "if you replace the node"
 # Two machines at once.
 join 7 >"$work/seven" 2>&1 & one=$!
 join 8 >"$work/eight" 2>&1 & two=$!

@@ -49,7 +49,7 @@ class Pauses(ThreeNodes):
         self.await_body(self.second, "/readyz", "no_quorum")
         calls = [wire.start(method, key=b"k") for method in ("KV/Put", "KV/Range", "KV/DeleteRange")]
         self.assertEqual(strict.error("KV/Put", key=b"k"), "etcdserver: no leader")
-        self.assertIn("no quorum", wire.error("decree.v1.KV/Put", key=b"k"))
+        self.assertIn("cannot reach a quorum", wire.error("decree.v1.KV/Put", key=b"k"))
         wait_for(lambda: self.metrics(self.second)["decree_requests_in_flight"] == len(calls))
         self.signal(signal.SIGCONT, self.first, self.third)
         self.assertTrue(all(next(call).header.revision for call in calls))

@@ -220,7 +220,7 @@ await grep "a caller claims to be n4" "$work/n2.log"
 install_pair "$own/n4"
 await admin get rotated --endpoints "$(client_address 4)"
 install_pair "$own/n3"
-await grep "it does not name the host.*last good files stay in use" "$work/n4.log"
+await grep "certificate does not name the host.*last good files stay in use" "$work/n4.log"
 
 # ---- A client whose files change while it runs ----
 cp "$foreign/admin.crt" "$foreign/admin.key" "$work"

@@ -22,7 +22,7 @@ TEST(CommandTest, LimitsAreNamedWithTheSize) {
 
 TEST(CommandTest, ASwapMustNameWhatItExpects) {
   v1::Command command = SwapCommand("k", "v");
-  EXPECT_THAT(CheckCommand(command).ToString(), HasSubstr("names what it expects"));
+  EXPECT_THAT(CheckCommand(command).ToString(), HasSubstr("must name what it expects"));
   command.mutable_compare_and_swap()->set_expected_absent(false);
   EXPECT_FALSE(CheckCommand(command).ok());
   command.mutable_compare_and_swap()->set_expected_absent(true);
@@ -43,7 +43,7 @@ TEST(CommandTest, WhatMakesNoSenseIsNamed) {
   EXPECT_THAT(problem("delete_range {prefix: 'a' keys_max: 10001}"), HasSubstr("keys_max is 10001"));
   EXPECT_THAT(problem("delete_range {prefix: 'a' bytes_max: 1048577}"), HasSubstr("bytes_max is 1048577"));
   EXPECT_THAT(problem("delete_range {end: '" + std::string(4097, 'k') + "'}"), HasSubstr("4097 bytes"));
-  EXPECT_THAT(problem("compare_and_delete {key: 'k'}"), HasSubstr("names what it expects"));
+  EXPECT_THAT(problem("compare_and_delete {key: 'k'}"), HasSubstr("must name what it expects"));
   EXPECT_THAT(problem("counter {key: 'k' min: 1 max: 0}"), HasSubstr("above max"));
   EXPECT_THAT(problem("counter {add: 1}"), HasSubstr("the key is empty"));
   EXPECT_THAT(problem("append {key: 'k' length_max: 1048577}"), HasSubstr("length_max is 1048577"));

@@ -122,7 +122,7 @@ TEST_F(NewestRecordsTest, WhatItKnowsAndTheStoreLacksEndsTheProcess) {
   newest.Set("k", Write("k", 2, "a"));
   KeyCounters wrong = *newest.CountersOf("k");
   ++wrong.version;
-  EXPECT_DEATH(static_cast<void>(newest.RecordWith("k", wrong)), "known of a key in memory differs");
+  EXPECT_DEATH(static_cast<void>(newest.RecordWith("k", wrong)), "cached record of a key differs");
   wrong.modified.main = 9;
   EXPECT_DEATH(static_cast<void>(newest.RecordWith("other", wrong)), "the store has lost revision 9");
 }

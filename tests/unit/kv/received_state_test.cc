@@ -226,7 +226,7 @@ TEST_F(ReceivedStateTest, WhereOneStateHasRoomTheOldOneIsGivenUp) {
   files_.SetFreeBytes(StoreOptions().disk_reserve_bytes + kBytes / 2);
   const Status refused = Receive(*kv_, slot, Pieces());
   EXPECT_TRUE(absl::IsResourceExhausted(refused));
-  EXPECT_THAT(refused.ToString(), HasSubstr("data: a state of 0 MiB has no room on disk; 1 MiB are missing"));
+  EXPECT_THAT(refused.ToString(), HasSubstr("data: a snapshot of 0 MiB does not fit on the disk; free another 1 MiB"));
   EXPECT_TRUE(absl::IsResourceExhausted(kv_->machine().GiveUp(uint64_t{1} << 30)));
   EXPECT_EQ(kv_->ValueOf("mine1"), std::string(1000, 'v'));
 
@@ -264,7 +264,7 @@ TEST(StoreHomeTest, WithoutItsNoteNoStoreIsRemoved) {
   ASSERT_TRUE(files.RemoveDirectory(kStorePath).ok());
   check::ManualEnv env;
   const auto home = StoreHome::Open(files, kStorePath, {}, env);
-  EXPECT_THAT(home.status().ToString(), HasSubstr("which tells whether data/store-1 is the store that counts"));
+  EXPECT_THAT(home.status().ToString(), HasSubstr("cannot determine whether data/store-1 is the current store"));
   EXPECT_TRUE(files.Exists("data/store-1/CURRENT"));
   EXPECT_FALSE(files.Exists(kStorePath)) << "the next start would take it for the right one";
 }

@@ -94,9 +94,9 @@ TEST_F(RestoredStateTest, WhatNoNodeHasWrittenIsRefused) {
     spoil(*pieces[1].mutable_changes(0));
     return Restore(pieces).ToString();
   };
-  EXPECT_THAT(refusal([](auto& change) { change.set_revision(1); }), HasSubstr("revision 1 is where none can be"));
-  EXPECT_THAT(refusal([](auto& change) { change.set_revision(1'000'000); }), HasSubstr("where none can be"));
-  EXPECT_THAT(refusal([](auto& change) { change.set_previous_revision(1'000'000); }), HasSubstr("where none can be"));
+  EXPECT_THAT(refusal([](auto& change) { change.set_revision(1); }), HasSubstr("revision 1 is out of order"));
+  EXPECT_THAT(refusal([](auto& change) { change.set_revision(1'000'000); }), HasSubstr("out of order"));
+  EXPECT_THAT(refusal([](auto& change) { change.set_previous_revision(1'000'000); }), HasSubstr("out of order"));
   EXPECT_THAT(refusal([](auto& change) { change.clear_key(); }), HasSubstr("key"));
   EXPECT_THAT(*files_.List(kDataPath), testing::ElementsAre("store")) << "nothing is left of them";
 }

@@ -421,9 +421,9 @@ TEST(SessionsLoadTest, RefusesAnswersThatCannotBe) {
     return std::string(Sessions::Load(kv.store()).status().message());
   };
   EXPECT_EQ(load(kSession, 3, {answers}), "");
-  EXPECT_THAT(load(kSession + 1, 3, {answers}), testing::HasSubstr("a session that it does not know"));
-  EXPECT_THAT(load(kSession, 3, {answers, answers}), testing::HasSubstr("two answers to one request"));
-  EXPECT_THAT(load(kSession, 4, {answers}), testing::HasSubstr("has dropped"));
+  EXPECT_THAT(load(kSession + 1, 3, {answers}), testing::HasSubstr("an unknown session"));
+  EXPECT_THAT(load(kSession, 3, {answers, answers}), testing::HasSubstr("two responses to one request"));
+  EXPECT_THAT(load(kSession, 4, {answers}), testing::HasSubstr("has already discarded"));
   EXPECT_THAT(load(kSession, 3, {answers + "x"}), testing::HasSubstr("malformed"));
 }
 

@@ -49,7 +49,7 @@ TEST(StoreTest, AStoreWithoutItsFileCurrentIsNoNewOne) {
   const auto names = files.List(kStorePath);
   ASSERT_TRUE(files.Rename(current, "aside").ok());
   const auto opened = StoreHome::Open(files, kStorePath, {});
-  EXPECT_THAT(std::string(opened.status().message()), testing::HasSubstr("the file CURRENT of the store is missing"));
+  EXPECT_THAT(std::string(opened.status().message()), testing::HasSubstr("the store's file CURRENT is missing"));
   ASSERT_TRUE(files.Rename("aside", current).ok());
   EXPECT_EQ(OpenStore(files).ValueOf("k"), std::string(2000, 'v'));
 }

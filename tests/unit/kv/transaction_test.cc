@@ -136,14 +136,15 @@ TEST_F(TransactionTest, ItsShapeHasLimits) {
 
 TEST_F(TransactionTest, AnErrorSaysWhereItIs) {
   EXPECT_THAT(ProblemOf("then {txn {otherwise {get {}}}}"), HasSubstr("then 1: otherwise 1: the key is empty"));
-  EXPECT_THAT(ProblemOf("compares {key: 'k'}"), HasSubstr("compare 1: give what is compared"));
+  EXPECT_THAT(ProblemOf("compares {key: 'k'}"), HasSubstr("compare 1: a compare needs an operand"));
   EXPECT_THAT(ProblemOf("compares {key: 'k' prefix: 'k' version: 1}"), HasSubstr("either a key"));
   EXPECT_THAT(ProblemOf("compares {version: 1}"), HasSubstr("either a key"));
   EXPECT_THAT(ProblemOf("compares {key: 'k' relation: 9 version: 1}"), HasSubstr("relation 9"));
-  EXPECT_THAT(ProblemOf("compares {key: 'k' relation: RELATION_LESS exists: true}"), HasSubstr("no order"));
-  EXPECT_THAT(ProblemOf("then {compact {}}"), HasSubstr("of no kind"));
-  EXPECT_THAT(ProblemOf("then {range {sort: 4}}"), HasSubstr("is sorted by"));
-  EXPECT_THAT(ProblemOf("then {txn {keys_max: 1}}"), HasSubstr("only the whole"));
+  EXPECT_THAT(ProblemOf("compares {key: 'k' relation: RELATION_LESS exists: true}"),
+              HasSubstr("only be compared for equality"));
+  EXPECT_THAT(ProblemOf("then {compact {}}"), HasSubstr("of a kind that this version does not know"));
+  EXPECT_THAT(ProblemOf("then {range {sort: 4}}"), HasSubstr("must be sorted by"));
+  EXPECT_THAT(ProblemOf("then {txn {keys_max: 1}}"), HasSubstr("only the outermost"));
   EXPECT_EQ(kv_.ApplyOne(CommandOf("get {key: 'k'}")).refusal(), CommandResult::REFUSAL_MALFORMED);
 }
 

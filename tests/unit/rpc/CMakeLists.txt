@@ -5,7 +5,6 @@ decree_test(NAME rpc_test LABEL unit
     api/native/stream_lag_test.cc
     cli/export_file_test.cc
     cli/flight_test.cc
-    cli/health_test.cc
     cli/import_reader_test.cc
     cli/line_format_test.cc
     cli/txn_format_test.cc
@@ -18,6 +17,7 @@ decree_test(NAME rpc_test LABEL unit
     client/transaction_test.cc
     common/backup/backup_file_test.cc
     common/failure_test.cc
+    common/cluster_health_test.cc
     common/host_port_test.cc
     common/options/arguments_test.cc
     common/options/units_test.cc

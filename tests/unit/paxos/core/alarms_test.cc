@@ -25,7 +25,7 @@ TEST_F(AlarmBoardTest, AnAlarmIsRaisedOnce) {
   EXPECT_TRUE(one_.TakeChange());
   one_.Raise(AlarmKind::kWrongState, Slot(8));
   EXPECT_FALSE(one_.TakeChange());
-  EXPECT_THAT(one_.Texts(), ElementsAre(HasSubstr("the state of n1 differs from that of most others at slot 7")));
+  EXPECT_THAT(one_.Texts(), ElementsAre(HasSubstr("the state of n1 differs from the majority's at slot 7")));
 }
 
 TEST_F(AlarmBoardTest, ItGetsToTheOthersAndIsClearedThere) {

@@ -136,7 +136,7 @@ TEST(OldCopyTest, OneFromBeforeTheFirstMeetingIsTold) {
   replica.OnMessage(From(5, 1, StateReport{.states = {}, .ages = {{NodeId(4), Age(9, 9, 9, 9)}}}), kStart, out);
   EXPECT_EQ(replica.WhyItMustEnd(), "");
   replica.OnMessage(From(5, 1, StateReport{.states = {}, .ages = {{NodeId(1), Age(3, 9, 9, 9)}}}), kStart, out);
-  EXPECT_THAT(WriteAll(replica, out), HasSubstr("n5 remembers start 3"));
+  EXPECT_THAT(WriteAll(replica, out), HasSubstr("n5 has seen start count 3"));
 }
 
 // By then the old copy may have come further than the others remember.
@@ -152,7 +152,7 @@ TEST(OldCopyTest, OneThatWasFoundOutIsNeverGoneOnWith) {
   recovered.notes = std::get<NotesRecord>(out.records.back().records.back());
   const Replica next(Options(), Self(1), recovered, Random(1), kStart);
   EXPECT_FALSE(next.takes_part());
-  EXPECT_THAT(next.WhyItMustEnd(), HasSubstr("found to be an old copy earlier"));
+  EXPECT_THAT(next.WhyItMustEnd(), HasSubstr("an earlier run found this node's data directory to be an old copy"));
 }
 
 // Whoever runs on a copy at another address hears it in no other way.

@@ -52,7 +52,7 @@ TEST_F(FirstMeetingTest, AQuorumIsNotEnoughToBegin) {
   EXPECT_EQ(cluster_.ElectAny(), 0u);
   EXPECT_FALSE(HasPromised(1) || HasPromised(2));
   EXPECT_EQ(cluster_.replica(1).meeting().ClusterId(), 0u);
-  EXPECT_THAT(Obstacles(1), ElementsAre(HasSubstr("n3 has not been heard yet")));
+  EXPECT_THAT(Obstacles(1), ElementsAre(HasSubstr("n3 has not connected yet")));
   Mend();
   EXPECT_NE(cluster_.ElectAny(), 0u);
   EXPECT_NE(cluster_.replica(1).meeting().ClusterId(), 0u);
@@ -62,7 +62,7 @@ TEST_F(FirstMeetingTest, ASetIsNotReportedBeforeItIsDurable) {
   cluster_.HoldRecords(2);
   EXPECT_EQ(cluster_.ElectAny(), 0u);
   EXPECT_FALSE(HasBegun(1) || HasBegun(2) || HasBegun(3));
-  EXPECT_THAT(Obstacles(1), ElementsAre(HasSubstr("n2 has not heard all the others yet")));
+  EXPECT_THAT(Obstacles(1), ElementsAre(HasSubstr("n2 has not reached all other founding members yet")));
   cluster_.ReleaseRecords(2);
   EXPECT_NE(cluster_.ElectAny(), 0u);
 }
@@ -134,7 +134,7 @@ TEST_F(FirstMeetingTest, ANodeWipedBetweenMeetingAndBeginIsNotLetIn) {
   cluster_.Restart(3);
   EXPECT_EQ(cluster_.ElectAny(), 0u);
   EXPECT_FALSE(HasPromised(1) || HasPromised(2) || HasPromised(3));
-  EXPECT_THAT(Obstacles(1), Contains(HasSubstr("n2 is not the n2 that was heard before")));
+  EXPECT_THAT(Obstacles(1), Contains(HasSubstr("n2 has another data directory than the n2 that connected before")));
 }
 
 TEST_F(FirstMeetingTest, ReportsThatDifferAreTold) {
@@ -191,9 +191,9 @@ TEST(FirstMeetingCheckTest, RefusesARosterThatDoesNotFit) {
   recovered.roster = Voters(3).KnownIncarnations();
   EXPECT_THAT(message(), IsEmpty());
   recovered.roster[NodeId(1)] = Incarnation(9);
-  EXPECT_THAT(message(), HasSubstr("does not fit"));
+  EXPECT_THAT(message(), HasSubstr("does not match"));
   recovered.roster = Voters(2).KnownIncarnations();
-  EXPECT_THAT(message(), HasSubstr("does not fit"));
+  EXPECT_THAT(message(), HasSubstr("does not match"));
 }
 
 // All but one have begun, and a member has gone since. The one still waits for word of the first members.

@@ -288,22 +288,24 @@ TEST_F(MemberChangesTest, TwoThatDoNotKnowEachOtherGoOn) {
 }
 
 TEST_F(MemberChangesTest, WhatWouldStopTheClusterIsRefused) {
-  EXPECT_THAT(TextOf(PromoteMember{NodeId(4)}), HasSubstr("no member was ever called n4"));
+  EXPECT_THAT(TextOf(PromoteMember{NodeId(4)}), HasSubstr("the cluster has never had a member n4"));
   EXPECT_THAT(TextOf(RemoveMember{NodeId(Follower())}),
-              AllOf(HasSubstr("one more death would then stop the cluster: it would need 2 of 2 voters"),
+              AllOf(HasSubstr("would tolerate no failure: a quorum would need 2 of 2 voters"),
                     HasSubstr("Add a member first")));
   ASSERT_TRUE(Change(Newcomer(4)).ok());
-  EXPECT_THAT(TextOf(RemoveMember{NodeId(Follower())}), HasSubstr("Wait until n4 has its vote"));
+  EXPECT_THAT(TextOf(RemoveMember{NodeId(Follower())}), HasSubstr("Wait until n4 is a voting member"));
   cluster_.Crash(4);
   cluster_.Pass(Seconds(2));
-  EXPECT_THAT(TextOf(PromoteMember{NodeId(4)}), HasSubstr("n4 is not there or has not caught up yet"));
+  EXPECT_THAT(TextOf(PromoteMember{NodeId(4)}), HasSubstr("n4 is unreachable or has not caught up yet"));
   const uint32_t dead = Follower();
   cluster_.Crash(dead);
   cluster_.Pass(Seconds(2));
-  EXPECT_THAT(TextOf(RemoveMember{NodeId(OtherFollower())}),
-              HasSubstr(StrCat("the cluster would stop: it would need 2 of 2 voters, and only 1 are there. First start "
-                               "or replace n",
-                               dead)));
+  EXPECT_THAT(
+      TextOf(RemoveMember{NodeId(OtherFollower())}),
+      HasSubstr(StrCat(
+          "the change would stop the cluster: a quorum would need 2 of 2 voters, and only 1 are available. First start "
+          "or replace n",
+          dead)));
 }
 
 }  // namespace

@@ -96,7 +96,7 @@ TEST_F(UpgradeTest, NobodyKnowsWhatAMissingMemberSpeaks) {
   cluster_->Crash(3);
   Install(1, kNew);
   Install(2, kNew);
-  EXPECT_THAT(Finish().ToString(), HasSubstr("n3 is not there"));
+  EXPECT_THAT(Finish().ToString(), HasSubstr("n3 is unreachable"));
 }
 
 TEST_F(UpgradeTest, DoesNotFinishASecondAfterAMemberStopped) {
@@ -114,7 +114,7 @@ TEST_F(UpgradeTest, TheWayBackStaysOpenForAMemberThatDiedOfTheNewVersion) {
   cluster_->Crash(leader % 3 + 1);
   cluster_->Pass(Seconds(100));
   EXPECT_EQ(LevelAt(leader), 1u);
-  EXPECT_THAT(Finish().ToString(), HasSubstr("is not there"));
+  EXPECT_THAT(Finish().ToString(), HasSubstr("is unreachable"));
 }
 
 TEST_F(UpgradeTest, ItEndsByItself) {

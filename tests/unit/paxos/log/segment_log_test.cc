@@ -25,7 +25,8 @@ TEST_F(LogTest, ANodeThatHasJoinedKeepsTheConfigurationThatNamedIt) {
   joined.members.push_back(
       {.id = NodeId(4), .incarnation = Incarnation(5), .voter = false, .peer_address = "p:1", .client_address = "c:1"});
   identity.joined = joined;
-  EXPECT_THAT(std::string(SegmentLog::Format(files_, "joined", identity).message()), HasSubstr("does not name it"));
+  EXPECT_THAT(std::string(SegmentLog::Format(files_, "joined", identity).message()),
+              HasSubstr("is missing from the configuration"));
   identity.joined->members.back().incarnation = identity.incarnation;
   const Status formatted = SegmentLog::Format(files_, "joined", identity);
   ASSERT_TRUE(formatted.ok()) << formatted;

@@ -441,7 +441,7 @@ TEST_F(NodeTest, RefusesADirectoryThatWasFormattedAnew) {
   EchoMachine machine;
   const auto node = Node::Start(Options(), log, machine, transport_, clock_, Life(9), 9);
   ASSERT_FALSE(node.ok());
-  EXPECT_THAT(std::string(node.status().message()), HasSubstr("another incarnation"));
+  EXPECT_THAT(std::string(node.status().message()), HasSubstr("another data directory"));
 }
 
 // What follows a configuration may be for newer versions only, also where it is applied again.

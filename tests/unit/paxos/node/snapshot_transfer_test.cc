@@ -232,7 +232,7 @@ TEST_F(NarrowDiskTest, TheOldStateIsGivenUpFirst) {
   passes_snapshots_ = false;
   const auto expect_votes_only = [&] {
     EXPECT_FALSE(node_->replica().may_serve());
-    EXPECT_THAT(node_->replica().Obstacles(), ElementsAre(HasSubstr("it has given up its state")));
+    EXPECT_THAT(node_->replica().Obstacles(), ElementsAre(HasSubstr("store was deleted")));
     std::vector<bool> granted;
     node_->Read([&](ReadEnd end) { granted.push_back(end.granted); });
     Exchange(Seconds(5));
@@ -268,7 +268,7 @@ TEST_F(NarrowDiskTest, TheOldStateIsKeptWhileAnotherLacksMore) {
   third_holds_ = kNoSlot;
   Exchange(Seconds(20));
   EXPECT_TRUE(machine_.has_state());
-  EXPECT_THAT(node_->TakeProblems(), testing::Contains(HasSubstr("as soon as no other member lacks more")));
+  EXPECT_THAT(node_->TakeProblems(), testing::Contains(HasSubstr("once no other member is further behind")));
   third_holds_ = Slot(1);  // as much as this one
   Exchange(Seconds(4));    // however often it has tried before
   EXPECT_THAT(machine_.commands, ElementsAre("a", "b", "c", "d"));
@@ -287,7 +287,7 @@ TEST_F(NarrowDiskTest, TheOldStateIsKeptUntilTheLogIsCutOffBelowIt) {
   log_.has_room_to_drop = false;
   Exchange(Seconds(20));
   EXPECT_TRUE(machine_.has_state());
-  EXPECT_THAT(node_->TakeProblems(), testing::Contains(HasSubstr("too full to give up the state")));
+  EXPECT_THAT(node_->TakeProblems(), testing::Contains(HasSubstr("too full to replace the store")));
   log_.has_room_to_drop = true;
   Exchange(Seconds(100));
   EXPECT_THAT(machine_.commands, ElementsAre("a", "b", "c", "d"));

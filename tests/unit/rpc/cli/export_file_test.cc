@@ -94,7 +94,7 @@ TEST_F(ExportFileTest, SomethingElseInThePlaceIsLeftAlone) {
   for (const char* text : {"notes", "notes\n", "# decree export of revision 5"}) {
     SetPart(text);
     const auto left = ReadPartialExport(PartPath(file_));
-    EXPECT_THAT(std::string(left.status().message()), HasSubstr("is in the way")) << text;
+    EXPECT_THAT(std::string(left.status().message()), HasSubstr("is not a partial export")) << text;
   }
   SetPart(HeaderLine({.revision = 5, .store_epoch = 1, .cluster = "c", .cluster_id = 7, .prefix = ""}) +
           "\na\tx\nnotes\n");

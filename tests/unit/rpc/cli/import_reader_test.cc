@@ -151,10 +151,11 @@ TEST(ImportReaderTest, RejectsAmbiguousInputAndNamesTheFlag) {
 }
 
 TEST(ImportReaderTest, WhatNoNodeWouldTakeIsRefusedWithItsLine) {
-  EXPECT_THAT(ReadAll("a\t1\nno tab\n").error, HasSubstr("line 2: it is not of the form KEY<TAB>VALUE"));
+  EXPECT_THAT(ReadAll("a\t1\nno tab\n").error, HasSubstr("line 2: the line is not of the form KEY<TAB>VALUE"));
   EXPECT_THAT(ReadAll(std::string(5000, 'k') + "\t1\n").error, HasSubstr("line 1: the key has 5000 bytes"));
   EXPECT_THAT(ReadAll("k\t" + std::string((3 << 19) + 1, 'v')).error, HasSubstr("line 1: the value has 1572865 bytes"));
-  EXPECT_THAT(ReadAll("k\t1\nk\t" + std::string(7 << 20, 'v')).error, HasSubstr("line 2: it has more bytes than"));
+  EXPECT_THAT(ReadAll("k\t1\nk\t" + std::string(7 << 20, 'v')).error,
+              HasSubstr("line 2: the record exceeds the size limits"));
   EXPECT_EQ(ReadAll("k\t" + std::string(1 << 20, 'v')).keys.size(), (size_t{1} << 20) + 3);
   EXPECT_THAT(ReadAll("a,1\nb,\"2\nc,3\n").error, HasSubstr("line 2: a quote is not closed"));
   EXPECT_THAT(ReadAll(R"({"key":"a","value":"1"} {"key":"b",)").error, HasSubstr("record 2: the JSON is invalid"));
@@ -164,7 +165,7 @@ TEST(ImportReaderTest, WhatNoNodeWouldTakeIsRefusedWithItsLine) {
 
 TEST(ImportReaderTest, RejectsInputThatExpandsOrNestsWithoutBound) {
   EXPECT_THAT(ReadAll("{\"a\":" + std::string(100'000, '[')).error, HasSubstr("nests deeper"));
-  EXPECT_THAT(ReadAll("{\"key\":\"" + std::string(10 << 20, 'k')).error, HasSubstr("more bytes than"));
+  EXPECT_THAT(ReadAll("{\"key\":\"" + std::string(10 << 20, 'k')).error, HasSubstr("exceeds the size limits"));
   EXPECT_THAT(ReadAll("a,1" + std::string(100'000, ',')).error, HasSubstr("columns"));
   std::string bomb;
   for (const std::string member = Gzipped(std::string(1 << 20, ' ') + '\n'); bomb.size() < 1 << 20;) bomb += member;

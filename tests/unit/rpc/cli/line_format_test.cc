@@ -36,7 +36,7 @@ TEST(LineFormatTest, WrongLinesAreRefused) {
     EXPECT_THAT(std::string(ParseLine(text).status().message()), testing::HasSubstr("KEY<TAB>VALUE")) << text;
   }
   for (const char* text : {"\\", "\\q", "\\x", "\\x1", "\\xg0", "\\x 1", "ends \\"}) {
-    EXPECT_THAT(std::string(Unescape(text).status().message()), testing::HasSubstr("is no escape")) << text;
+    EXPECT_THAT(std::string(Unescape(text).status().message()), testing::HasSubstr("is not a valid escape")) << text;
   }
   EXPECT_FALSE(ParseLine("k\\q\tv").ok());
   EXPECT_FALSE(ParseLine("k\tv\\").ok());

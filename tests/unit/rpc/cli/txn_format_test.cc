@@ -57,22 +57,22 @@ TEST(TxnFormatTest, AnErrorNamesLineAndColumn) {
   EXPECT_EQ(ErrorOf("get a\n  put b"), "2:8: expected VALUE");
   EXPECT_EQ(ErrorOf("put a two words"), "1:11: expected the end of the line, not \"words\"");
   EXPECT_EQ(ErrorOf("if version a >= 1"), "1:14: expected one of =, !=, <, >, not \">=\"");
-  EXPECT_EQ(ErrorOf("get a\n if exists a\nget b"), "2:2: this if has no end");
+  EXPECT_EQ(ErrorOf("get a\n if exists a\nget b"), "2:2: `if` has no matching `end`");
   EXPECT_THAT(ErrorOf("incr a 9223372036854775808"), StartsWith("1:8: expected AMOUNT, a whole number"));
   EXPECT_THAT(ErrorOf("put a \"b"), StartsWith("1:7: the quote is not closed"));
   EXPECT_THAT(ErrorOf("put a \"b\"c"), StartsWith("1:10: a blank"));
-  EXPECT_THAT(ErrorOf("put a \\q"), StartsWith("1:7: \"\\q\" is no escape"));
+  EXPECT_THAT(ErrorOf("put a \\q"), StartsWith("1:7: \"\\q\" is not a valid escape"));
   EXPECT_THAT(ErrorOf("del --prefix \"\""), StartsWith("1:1: the range has no bounds"));
-  EXPECT_THAT(ErrorOf("if exists a\nget a\nand exists b"), StartsWith("3:1: an and"));
-  EXPECT_THAT(ErrorOf("if exists a\nelse\nelse"), StartsWith("3:1: this else"));
+  EXPECT_THAT(ErrorOf("if exists a\nget a\nand exists b"), StartsWith("3:1: `and` must follow"));
+  EXPECT_THAT(ErrorOf("if exists a\nelse\nelse"), StartsWith("3:1: the `if` already has an `else`"));
   EXPECT_THAT(ErrorOf("list --limit 0"), testing::EndsWith("--limit must be 1 or more"));
   EXPECT_THAT(ErrorOf("append a b --length-max 0"), testing::EndsWith("--length-max must be 1 or more"));
-  EXPECT_THAT(ErrorOf("end"), StartsWith("1:1: this end"));
+  EXPECT_THAT(ErrorOf("end"), StartsWith("1:1: `end` has no matching"));
   EXPECT_THAT(ErrorOf("frob"), StartsWith("1:1: expected put"));
   EXPECT_THAT(ErrorOf("# nothing"), StartsWith("1:1: there is no operation"));
   std::string deep;
   for (int i = 0; i < 128; ++i) deep += "if exists a\n";
-  EXPECT_EQ(ErrorOf(deep), "5:1: a transaction has up to 4 levels");
+  EXPECT_EQ(ErrorOf(deep), "5:1: a transaction may nest at most 4 levels");
 }
 
 }  // namespace

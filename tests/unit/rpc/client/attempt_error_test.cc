@@ -24,7 +24,7 @@ TEST(AttemptErrorTest, ANodeWithoutMemoryMayHaveSomeLater) {
   const AttemptError error = ErrorOf(StatusCode::RESOURCE_EXHAUSTED);
   EXPECT_TRUE(error.is_transient);
   EXPECT_TRUE(error.may_have_run);
-  EXPECT_THAT(error.text, HasSubstr("n1:7001 had no memory left for the request"));
+  EXPECT_THAT(error.text, HasSubstr("n1:7001 ran out of memory for requests"));
 }
 
 TEST(AttemptErrorTest, ALostConnectionLeavesTheOutcomeOpenOnlyIfTheRequestWasSent) {
@@ -51,11 +51,11 @@ TEST(AttemptErrorTest, TheNodeKnowsWhetherTheRequestWasCarriedOut) {
 }
 
 TEST(AttemptErrorTest, TheVerdictIsOnAllAttemptsAndStandsOnce) {
-  AttemptError error = LocalError(absl::StatusCode::kUnavailable, StrCat("n1 does not lead", kNotCarriedOut));
+  AttemptError error = LocalError(absl::StatusCode::kUnavailable, StrCat("n1 is not the leader", kNotCarriedOut));
   error.was_held_back = true;
   const Status status = MakeRequestError(error, {.what = "put", .is_write = true, .may_have_run = true, .attempts = 2});
   EXPECT_EQ(status.message(),
-            StrCat("put: n1 does not lead; the retry budget is used up (after 2 attempts)", kMayHappen));
+            StrCat("put: n1 is not the leader; the retry budget is used up (after 2 attempts)", kMayHappen));
 }
 
 }  // namespace

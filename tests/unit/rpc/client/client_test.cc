@@ -56,7 +56,7 @@ TEST(ClientTest, ARequestThatIsTooLargeIsNotSent) {
   const auto put = (*client)->Put("a", std::string(4 << 20, 'v'));
   EXPECT_EQ(put.status().code(), absl::StatusCode::kInvalidArgument);
   EXPECT_FALSE(MayHaveHappened(put.status()));
-  EXPECT_THAT(put.status().message(), testing::HasSubstr("the request takes 4194312 bytes, more than the 4193280"));
+  EXPECT_THAT(put.status().message(), testing::HasSubstr("the request has 4194312 bytes; the limit is 4193280"));
 }
 
 TEST(ClientTest, ANodeThatLetsNoStreamInIsPassedOver) {

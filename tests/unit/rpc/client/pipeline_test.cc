@@ -152,12 +152,12 @@ TEST_F(PipelineTest, ErrorIsThatOfOneRequest) {
   answers.add_responses()->set_id(batch.requests(0).id());
   v1::RequestError& error = *answers.mutable_responses(0)->mutable_error();
   error.set_code(grpc::StatusCode::UNAVAILABLE);
-  error.set_message("does not lead");
+  error.set_message("is not the leader");
   error.mutable_detail()->set_leader(3);
   node_->Answer(answers);
   AwaitEnd(put);
   EXPECT_EQ(put.end().status.error_code(), grpc::StatusCode::UNAVAILABLE);
-  EXPECT_EQ(put.end().status.error_message(), "does not lead");
+  EXPECT_EQ(put.end().status.error_message(), "is not the leader");
   ASSERT_TRUE(put.end().detail.has_value());
   EXPECT_EQ(put.end().detail->leader(), 3u);
   EXPECT_FALSE(other.has_ended());

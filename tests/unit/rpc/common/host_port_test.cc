@@ -40,11 +40,11 @@ TEST(HostPortTest, WhereNobodyCanBeCalled) {
       {"here:65536", "from 1 to 65535"},
       {"::1:7001", "write [::1]:7001"},
       {"http://here:1", "leave out http://"},
-      {"here:1;there:1", "separated by commas"},
-      {"999.1.1.1:1", "no IP address"},
-      {"[here]:1", "no IPv6 address"},
-      {"[::g]:1", "no IPv6 address"},
-      {"here/there:1", "no name of a host: it has a /"},
+      {"here:1;there:1", "separate addresses with commas"},
+      {"999.1.1.1:1", "not an IP address"},
+      {"[here]:1", "not an IPv6 address"},
+      {"[::g]:1", "not an IPv6 address"},
+      {"here/there:1", "not a host name: it has a /"},
   };
   for (const auto& [text, problem] : problems) EXPECT_THAT(AddressProblem(text), HasSubstr(problem));
 }
@@ -57,8 +57,8 @@ TEST(HostPortTest, OneAddressHasOneCanonicalForm) {
 }
 
 TEST(HostPortTest, NobodyCanCallAWildcard) {
-  EXPECT_THAT(MemberAddressProblem("0.0.0.0:80"), HasSubstr("where a node may listen"));
-  EXPECT_THAT(MemberAddressProblem("[0::0]:80"), HasSubstr("where a node may listen"));
+  EXPECT_THAT(MemberAddressProblem("0.0.0.0:80"), HasSubstr("is a wildcard address"));
+  EXPECT_THAT(MemberAddressProblem("[0::0]:80"), HasSubstr("is a wildcard address"));
   EXPECT_THAT(MemberAddressProblem("here"), HasSubstr("has no port"));
   EXPECT_EQ(MemberAddressProblem("10.0.0.0:80"), "");
 }

@@ -211,9 +211,9 @@ TEST(CodecTest, WhatNoCorrectPeerSendsIsRefusedWithTheField) {
                         *w.mutable_fetch_answer()->add_entries() =
                             Wire(Any<paxos::FetchAnswer>()).fetch_answer().entries(0);
                       }),
-              HasSubstr("beside it"));
+              HasSubstr("together with entries"));
   EXPECT_THAT(refused(Any<paxos::StateReport>(), [](auto& w) { w.mutable_state_report()->add_states()->set_slot(1); }),
-              HasSubstr("states: they do not ascend"));
+              HasSubstr("states: the slots do not ascend"));
   EXPECT_THAT(refused(Any<paxos::StateReport>(),
                       [](auto& w) {
                         for (uint64_t slot = 5000; slot < 5020; ++slot) {
@@ -222,7 +222,7 @@ TEST(CodecTest, WhatNoCorrectPeerSendsIsRefusedWithTheField) {
                       }),
               HasSubstr("states: there are too many"));
   EXPECT_THAT(refused(Any<paxos::StateReport>(), [](auto& w) { w.mutable_state_report()->add_ages()->set_node(5); }),
-              HasSubstr("ages: one is of no node, or of one that never started"));
+              HasSubstr("ages: an entry has no node, or a start count of 0"));
   EXPECT_THAT(refused(Any<paxos::StateReport>(),
                       [](auto& w) {
                         for (int i = 0; i < 65; ++i) w.mutable_state_report()->add_ages()->set_node(5);
@@ -230,7 +230,7 @@ TEST(CodecTest, WhatNoCorrectPeerSendsIsRefusedWithTheField) {
               HasSubstr("ages: there are too many"));
   EXPECT_THAT(refused(Any<paxos::StateReport>(),
                       [](auto& w) { w.mutable_state_report()->mutable_alarms(0)->set_changes(~uint64_t{0}); }),
-              HasSubstr("alarms: one is of no node, or was raised impossibly often"));
+              HasSubstr("alarms: an entry has no node, or an impossible count"));
   EXPECT_THAT(refused(Any<paxos::Heartbeat>(), [](auto& w) { w.set_group(1); }), HasSubstr("group"));
   EXPECT_THAT(refused(Any<paxos::Heartbeat>(), [](auto& w) { w.set_from_life(0); }), HasSubstr("from_life"));
   EXPECT_THAT(refused(Any<paxos::Heartbeat>(), [](auto& w) { w.clear_message(); }), HasSubstr("message"));

@@ -340,7 +340,7 @@ TEST_F(ForwarderTest, AFrameOfMillionsOfWritesEndsItsStream) {
   EXPECT_EQ(send(true).error_code(), grpc::StatusCode::INVALID_ARGUMENT);
   const grpc::Status stranger = send(false);
   EXPECT_EQ(stranger.error_code(), grpc::StatusCode::INVALID_ARGUMENT);
-  EXPECT_EQ(stranger.error_message(), "the first frame is too large for a greeting");
+  EXPECT_EQ(stranger.error_message(), "the first frame is too large for a handshake");
   EXPECT_EQ(calls_.size(), 0u);
 }
 

@@ -30,15 +30,15 @@ TEST_F(PeerHelloTest, APeerIsLetIn) {
 TEST_F(PeerHelloTest, AStrangerIsToldWhatDoesNotFit) {
   EXPECT_THAT(Answer([](auto& hello) { hello.set_cluster("other"); }), HasSubstr("belongs to cluster \"other\""));
   EXPECT_THAT(Answer([](auto& hello) { hello.set_to(3); }), HasSubstr("meant to reach n3 and has reached n1"));
-  EXPECT_THAT(Answer([](auto& hello) { hello.set_from(0); }), HasSubstr("n0 is no peer of n1"));
-  EXPECT_THAT(Answer([](auto& hello) { hello.set_from(100'000); }), HasSubstr("n100000 is no peer of n1"));
-  EXPECT_THAT(Answer([](auto& hello) { hello.set_from(1); }), HasSubstr("n1 is no peer of n1"));
+  EXPECT_THAT(Answer([](auto& hello) { hello.set_from(0); }), HasSubstr("n0 is not a peer of n1"));
+  EXPECT_THAT(Answer([](auto& hello) { hello.set_from(100'000); }), HasSubstr("n100000 is not a peer of n1"));
+  EXPECT_THAT(Answer([](auto& hello) { hello.set_from(1); }), HasSubstr("n1 is not a peer of n1"));
   EXPECT_THAT(Answer([](auto& hello) { hello.set_protocol(2); }), HasSubstr("run the same version of decreed"));
   EXPECT_THAT(Answer([](auto& hello) { hello.set_founding(43); }), HasSubstr("formatted with different members"));
-  EXPECT_THAT(Answer([](auto& hello) { hello.set_incarnation(5); }), HasSubstr("was formatted anew"));
-  EXPECT_THAT(Answer([](auto& hello) { hello.set_life(0); }), HasSubstr("no life"));
-  EXPECT_THAT(Answer([](auto& hello) { hello.set_address("h"); }),
-              HasSubstr("no address at which it could be reached"));
+  EXPECT_THAT(Answer([](auto& hello) { hello.set_incarnation(5); }), HasSubstr("was reformatted"));
+  EXPECT_THAT(Answer([](auto& hello) { hello.set_life(0); }),
+              HasSubstr("without the ids of its data directory and process"));
+  EXPECT_THAT(Answer([](auto& hello) { hello.set_address("h"); }), HasSubstr("without a usable peer address"));
   EXPECT_THAT(Answer([](auto& hello) { hello.set_kind(v1::STREAM_KIND_UNSPECIFIED); }),
               HasSubstr("a stream of kind 0, unknown to n1"));
   EXPECT_THAT(Answer([](auto& hello) { hello.set_kind(static_cast<v1::StreamKind>(4)); }),

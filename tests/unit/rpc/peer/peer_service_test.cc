@@ -174,7 +174,7 @@ TEST_F(PeerServiceTest, AGreetingThatDoesNotFitIsRefusedWithWhatDoesNot) {
   v1::PeerFrame other_address = Greeting(2);
   other_address.mutable_hello()->set_to(3);
   for (const auto& [greeting, text] : std::vector<std::pair<v1::PeerFrame, std::string>>{
-           {other_cluster, "another"}, {itself, "n1 is no peer"}, {other_disk, "n2"}, {other_address, "n3"}}) {
+           {other_cluster, "another"}, {itself, "n1 is not a peer"}, {other_disk, "n2"}, {other_address, "n3"}}) {
     const grpc::Status status = EndOf(greeting);
     EXPECT_EQ(status.error_code(), StatusCode::FAILED_PRECONDITION) << text;
     EXPECT_THAT(status.error_message(), HasSubstr(text));
@@ -187,7 +187,7 @@ TEST_F(PeerServiceTest, WhoeverDoesNotGreetIsNotHeard) {
   EXPECT_EQ(EndOf(Batch(2, 1)).error_code(), StatusCode::INVALID_ARGUMENT);
   v1::PeerFrame large = Greeting(2);
   large.mutable_hello()->set_cluster(std::string(100'000, 'x'));
-  EXPECT_THAT(EndOf(large).error_message(), HasSubstr("too large for a greeting"));
+  EXPECT_THAT(EndOf(large).error_message(), HasSubstr("too large for a handshake"));
   EXPECT_THAT(received_, IsEmpty());
 }
 
@@ -244,7 +244,7 @@ TEST_F(PeerServiceTest, AMessageOfAnotherLifeEndsItsStream) {
   v1::PeerFrame batch = Batch(2, 1);
   batch.mutable_batch()->mutable_messages(0)->set_from_life(12345);
   caller_->Write(stream, batch);
-  EXPECT_THAT(EndOf(stream).error_message(), HasSubstr("another life"));
+  EXPECT_THAT(EndOf(stream).error_message(), HasSubstr("another process id"));
   EXPECT_THAT(received_, IsEmpty());
 }
 

@@ -105,17 +105,17 @@ TEST_F(ServerOptionsTest, ARefusalSaysWhereTheValueWasSet) {
   const Variable heartbeat("DECREED_HEARTBEAT", "400ms");
   ExpectFileRefused("election-timeout-min = '600ms'\n", {"600ms is not allowed", "800ms or more", file_ + ", line 1",
                                                          "--heartbeat is set in the environment, DECREED_HEARTBEAT"});
-  ExpectRefused({"serve", "--data", "/d"}, {"--election-timeout-min is not set, and has its default"});
+  ExpectRefused({"serve", "--data", "/d"}, {"--election-timeout-min: 500ms", "DECREED_HEARTBEAT"});
 }
 
 TEST_F(ServerOptionsTest, AFileThatIsNoneIsRefusedWithItsLine) {
-  ExpectFileRefused("# fine\nheart = 100\n", {file_ + ", line 2: heart is no option"});
+  ExpectFileRefused("# fine\nheart = 100\n", {file_ + ", line 2: heart is not an option"});
   ExpectFileRefused("heartbeat = \n", {file_ + ", line 1"});
   ExpectFileRefused("requests-max = 1\nrequests-max = 2\n", {file_ + ", line 2", "requests-max"});
-  ExpectFileRefused("[serve]\nrequests-max = 1\n", {file_ + ", line 1", "no tables"});
+  ExpectFileRefused("[serve]\nrequests-max = 1\n", {file_ + ", line 1", "tables are not supported"});
   ExpectFileRefused("requests-max = [1, 2]\n", {file_ + ", line 1", "one value"});
-  ExpectFileRefused("member = \"1=a:1,a:2\"\n", {"member is no option"});
-  ExpectFileRefused("config = \"other\"\n", {"config is no option"});
+  ExpectFileRefused("member = \"1=a:1,a:2\"\n", {"member is not an option"});
+  ExpectFileRefused("config = \"other\"\n", {"config is not an option"});
   ExpectRefused({"serve", "--data", "/d", "--config", "/absent.toml"}, {"/absent.toml", "cannot be read"});
   ExpectRefused({"serve", "--data", "/d", "--config", "/"}, {"/: cannot be read"});
 }
@@ -126,17 +126,17 @@ TEST_F(ServerOptionsTest, LettersBeyondAsciiStandInQuotesAndComments) {
   EXPECT_EQ(line.server.log_file.directory, "/ö\"ü");
   EXPECT_EQ(line.server.requests_max, 7u);
   EXPECT_EQ(ParseFile("log-dir = '/é\\'\n").server.log_file.directory, "/é\\");
-  ExpectFileRefused("# fine\nö = 1\n", {file_ + ", line 2: letters beyond ASCII"});
-  ExpectFileRefused("log-dir = '/x' é\n", {file_ + ", line 1: letters beyond ASCII"});
-  ExpectFileRefused("log-dir = \"\"\"\n/x\"\"\"\n", {file_ + ", line 1: a string does not end in its line"});
+  ExpectFileRefused("# fine\nö = 1\n", {file_ + ", line 2: non-ASCII characters"});
+  ExpectFileRefused("log-dir = '/x' é\n", {file_ + ", line 1: non-ASCII characters"});
+  ExpectFileRefused("log-dir = \"\"\"\n/x\"\"\"\n", {file_ + ", line 1: a string is not closed on its line"});
   // For toml++ these quotes belong to the number, to the name, or to nothing.
   for (const std::string text : {"log-dir = 1'é'", "log-dir = 04='é'", "log-dir = [04='é']", "log-dir = 04,'é'",
                                  "log'é' = 1", "['é']", "log-dir = '/x' 'é'", "log-dir = ['/x' 'é']"}) {
-    ExpectFileRefused(text + "\n", {file_ + ", line 1: a quote stands where no string begins"});
+    ExpectFileRefused(text + "\n", {file_ + ", line 1: a quote is out of place"});
   }
   EXPECT_EQ(ParseFile("'log-dir' = '/é'\n\"requests-max\" = 7\n").server.log_file.directory, "/é");
   ExpectFileRefused("requests-max = ['é', # 'ö'\n 'ü',\n]\n", {file_ + ", line 1", "one value"});
-  ExpectFileRefused("\nlog-dir = \"/x\n\"\n", {file_ + ", line 2: a string does not end in its line"});
+  ExpectFileRefused("\nlog-dir = \"/x\n\"\n", {file_ + ", line 2: a string is not closed on its line"});
 }
 
 TEST_F(ServerOptionsTest, WhatIsPrintedCanBeFedBack) {
@@ -226,7 +226,7 @@ TEST_F(ServerOptionsTest, AutoFollowsTheMachineAndIsPrintedAsSuch) {
   EXPECT_THAT(line.config, HasSubstr("\nfront-threads = \"auto\"\n"));
   EXPECT_THAT(line.config, HasSubstr("\nopen-files-max = 900\n"));
   EXPECT_EQ(Parse({"serve", "--data=/d", "--front-threads=many"}).exit_code, 2);
-  EXPECT_THAT(err_.str(), HasSubstr("allowed is 0 to 64, or auto"));
+  EXPECT_THAT(err_.str(), HasSubstr("it must be 0 to 64, or auto"));
 }
 
 TEST_F(ServerOptionsTest, InitNamesTheMembers) {
@@ -255,10 +255,10 @@ TEST_F(ServerOptionsTest, WhatIsWrongWithTheMembersIsWrongUsage) {
   ExpectRefused(with("1=::1:7101,[::1]:7001"), {"write [::1]:7101"});
   ExpectRefused(with("1=a:70000,a:1"), {"from 1 to 65535"});
   ExpectRefused(with("1=a,a:1"), {"\"a\" has no port"});
-  ExpectRefused(with("2=a:1,a:2"), {"--node: 1 is none of the members"});
+  ExpectRefused(with("2=a:1,a:2"), {"--node: 1 is not one of the members"});
   ExpectRefused(with("1=a:1,a:1"), {"is given twice"});
   ExpectRefused(with("1=Localhost:1,localhost:01"), {"is given twice"});
-  ExpectRefused(with("1=0.0.0.0:1,a:2"), {"where a node may listen"});
+  ExpectRefused(with("1=0.0.0.0:1,a:2"), {"is a wildcard address"});
   ExpectRefused(with("1=a:1,a:2,2=b:1,b:2"), {"give a --member for each node"});
 }
 
@@ -268,7 +268,7 @@ TEST_F(ServerOptionsTest, AWrongMemberOrQuorumIsRefused) {
   init.members = {"1=a:1,a:2", "1=b:1,b:2"};
   EXPECT_THAT(init.FoundingConfiguration().status().ToString(), HasSubstr("repeated"));
   init = {.members = {"1=a:1,a:2", "2=b:1,b:2", "3=c:1,c:2"}, .q1 = 1, .q2 = 2};
-  EXPECT_THAT(init.FoundingConfiguration().status().ToString(), HasSubstr("need not meet"));
+  EXPECT_THAT(init.FoundingConfiguration().status().ToString(), HasSubstr("may not intersect"));
   for (const char* const twice : {"2=a:1,b:2", "2=b:1,a:2", "2=a:2,b:2"}) {
     init.members = {"1=a:1,a:2", twice};
     EXPECT_THAT(init.FoundingConfiguration().status().ToString(),

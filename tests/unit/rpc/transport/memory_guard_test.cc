@@ -85,7 +85,7 @@ TEST_F(MemoryGuardTest, ThenAllOfClients) {
     // gRPC takes its time.
     EXPECT_THAT(Look(Milliseconds(200), kLimit + 1), IsEmpty());
     EXPECT_THAT(Look(Milliseconds(100), kLimit + 1), ElementsAre("trim", "all"));
-    EXPECT_THAT(problem_, HasSubstr("all connections"));
+    EXPECT_THAT(problem_, HasSubstr("all client connections"));
   }
 }
 

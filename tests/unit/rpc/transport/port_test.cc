@@ -149,7 +149,7 @@ TEST_F(CallsTest, WhatIsNotServedIsRefusedWithWhatThePortIsFor) {
   Caller caller(loop_, address());
   const grpc::Status status = caller.Status(caller.Begin("/no.such/Method"));
   EXPECT_EQ(status.error_code(), grpc::StatusCode::UNIMPLEMENTED);
-  EXPECT_EQ(status.error_message(), "/no.such/Method is not known here; is for tests");
+  EXPECT_EQ(status.error_message(), "/no.such/Method is not a method of this port; is for tests");
 }
 
 // Calls that say nothing are seen, and make room for others: first the connection that has the most.

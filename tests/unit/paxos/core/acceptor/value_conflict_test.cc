@@ -69,7 +69,7 @@ TEST_F(ValueConflictTest, AHigherBallotThanTheOneItWasChosenUnderIsProof) {
   HaveChosen(B(3, 1), x_);
   const Output out = TakeAccept(B(4, 2), y_);
   EXPECT_THAT(Sent<Accepted>(out), IsEmpty());
-  EXPECT_THAT(out.problems, ElementsAre(HasSubstr("n2 proposes another value")));
+  EXPECT_THAT(out.problems, ElementsAre(HasSubstr("n2 proposes a value that conflicts")));
   ASSERT_TRUE(replica_.is_halted());
   EXPECT_FALSE(replica_.takes_part());
   EXPECT_THAT(replica_.Obstacles(), ElementsAre(HasSubstr("proposed under 4.2")));
@@ -168,7 +168,7 @@ TEST_F(ValueConflictTest, AConfigurationThatNamesAnotherIncarnationHaltsAndKills
              std::make_shared<const Entry>(Entry{
                  .kind = EntryKind::kConfiguration, .proposer = B(3, 1), .log_time = {}, .payload = others.Encode()}));
   EXPECT_TRUE(replica_.is_halted());
-  EXPECT_THAT(replica_.Obstacles(), ElementsAre(HasSubstr("another incarnation of n3")));
+  EXPECT_THAT(replica_.Obstacles(), ElementsAre(HasSubstr("another data directory for n3")));
 }
 
 TEST_F(ValueConflictTest, OfTheSameBallotItIsNoProof) {

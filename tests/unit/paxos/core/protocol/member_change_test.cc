@@ -78,7 +78,7 @@ TEST(MemberChangeTest, WhoeverReplacesAMemberMayHaveItsAddresses) {
   EXPECT_EQ(Describe(After(ReplaceMember{.node = NodeId(2), .by = NodeId(4)}, both)), "1 3 4 q1=2 q2=2 next=5");
   add = Newcomer();
   add.replaces = NodeId(9);
-  EXPECT_EQ(Describe(After(add, Voters(3))), "no member was ever called n9");
+  EXPECT_EQ(Describe(After(add, Voters(3))), "the cluster has never had a member n9");
 }
 
 TEST(MemberChangeTest, AMemberIsReplacedOnce) {
@@ -91,19 +91,19 @@ TEST(MemberChangeTest, AMemberIsReplacedOnce) {
   members = *After(ReplaceMember{.node = NodeId(2), .by = NodeId(4)}, members);
   EXPECT_TRUE(After(ReplaceMember{.node = NodeId(2), .by = NodeId(4)}, members).ok()) << "it may be asked for again";
   EXPECT_THAT(Describe(After(ReplaceMember{.node = NodeId(2), .by = NodeId(5)}, members)),
-              HasSubstr("n2 is no member any more, so n5 cannot take its place"));
+              HasSubstr("n2 is no longer a member, so n5 cannot replace it"));
   AddLearner late = Newcomer(73, "late");
   late.replaces = NodeId(2);
   EXPECT_THAT(Describe(After(late, members)), HasSubstr("leave out `--replace`"));
 }
 
 TEST(MemberChangeTest, SaysWhatCannotBe) {
-  EXPECT_EQ(Describe(After(PromoteMember{NodeId(4)}, Voters(3))), "no member was ever called n4");
+  EXPECT_EQ(Describe(After(PromoteMember{NodeId(4)}, Voters(3))), "the cluster has never had a member n4");
   const Configuration two = *After(RemoveMember{NodeId(3)}, Voters(3));
   EXPECT_THAT(Describe(After(PromoteMember{NodeId(3)}, two)), HasSubstr("n3 was removed from the cluster"));
-  EXPECT_THAT(Describe(After(RemoveMember{NodeId(1)}, Voters(1))), HasSubstr("n1 is the only member with a vote"));
+  EXPECT_THAT(Describe(After(RemoveMember{NodeId(1)}, Voters(1))), HasSubstr("n1 is the only voting member"));
   EXPECT_THAT(Describe(After(ReplaceMember{.node = NodeId(1), .by = NodeId(2)}, Voters(3))),
-              HasSubstr("n2 has a vote"));
+              HasSubstr("n2 is already a voting member"));
   EXPECT_THAT(Describe(After(ReplaceMember{.node = NodeId(4), .by = NodeId(4)}, WithLearner())),
               HasSubstr("cannot replace itself"));
   EXPECT_THAT(Describe(After(Newcomer(100), WithLearner())), HasSubstr("n5 and n4 would have the same address, new:1"));
@@ -113,7 +113,7 @@ TEST(MemberChangeTest, SaysWhatCannotBe) {
   EXPECT_THAT(
       Describe(After(AddLearner{.incarnation = Incarnation(7), .peer_address = "new:1", .client_address = "new:1"},
                      Voters(3))),
-      HasSubstr("new:1 cannot be the address for clients and for other nodes, too"));
+      HasSubstr("new:1 cannot be both the client address and the peer address"));
   EXPECT_THAT(
       Describe(After(MoveMember{.node = NodeId(1), .peer_address = {}, .client_address = "n2:1"}, WithLearner())),
       HasSubstr("would have the same address, n2:1"));

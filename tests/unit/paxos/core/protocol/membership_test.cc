@@ -47,7 +47,8 @@ TEST(ConfigurationTest, ARecordOfALaterVersionNamesIt) {
   later[0] = 4;
   EXPECT_THAT(Configuration::Decode(later + "whatever").status().ToString(), HasSubstr("install version 3.4.5"));
   configuration.level.version = "\n";
-  EXPECT_THAT(Configuration::Decode(configuration.Encode()).status().ToString(), HasSubstr("no feature level"));
+  EXPECT_THAT(Configuration::Decode(configuration.Encode()).status().ToString(),
+              HasSubstr("is 0, or its version string is malformed"));
 }
 
 TEST(ConfigurationTest, QuorumsMustMeet) {

@@ -25,7 +25,7 @@ class NumberCheckTest : public testing::Test {
     for (const uint32_t node : {1, 2}) {
       const Ballot promised = cluster_.replica(node).promised();
       const Output out = cluster_.Inject(node, From(3, node, message));
-      EXPECT_THAT(out.problems, ElementsAre(HasSubstr("n3 sends what no member may")));
+      EXPECT_THAT(out.problems, ElementsAre(HasSubstr("n3 sent an invalid message")));
       EXPECT_THAT(out.messages, IsEmpty());
       EXPECT_THAT(out.records, IsEmpty());
       EXPECT_EQ(cluster_.replica(node).promised(), promised);
@@ -83,7 +83,7 @@ TEST_F(NumberCheckTest, APromiseNamesNoSlotThatNobodyCanHaveVotedFor) {
   EXPECT_THAT(std::string(CheckNumbers(page, known).message()), HasSubstr("higher ballot"));
   page.votes.clear();
   page.last_slot = Slot(11);
-  EXPECT_THAT(std::string(CheckNumbers(page, known).message()), HasSubstr("not the last page"));
+  EXPECT_THAT(std::string(CheckNumbers(page, known).message()), HasSubstr("more pages follow"));
 
   const EntryPart part{.slot = Slot(11), .piece = Value("x", B(1, 1)), .first_byte = 0, .payload_bytes = 9000};
   page.part = {.ballot = B(1, 1), .entry = part};
@@ -92,13 +92,13 @@ TEST_F(NumberCheckTest, APromiseNamesNoSlotThatNobodyCanHaveVotedFor) {
   EXPECT_THAT(std::string(CheckNumbers(page, known).message()), HasSubstr("higher ballot"));
   page.part->ballot = B(1, 1);
   page.last_slot = Slot::Max();
-  EXPECT_THAT(std::string(CheckNumbers(page, known).message()), HasSubstr("not where the page ends"))
+  EXPECT_THAT(std::string(CheckNumbers(page, known).message()), HasSubstr("not at the end of the page"))
       << "a vote without its end would not count";
   page.part->entry.slot = Slot::Max();
   EXPECT_THAT(std::string(CheckNumbers(page, known).message()), HasSubstr("beyond the window"));
   page.last_slot = page.part->entry.slot = Slot(11);
   page.votes = {{.slot = Slot(10), .ballot = B(1, 1), .entry = Value("x", B(1, 1))}};
-  EXPECT_THAT(std::string(CheckNumbers(page, known).message()), HasSubstr("votes beside it"));
+  EXPECT_THAT(std::string(CheckNumbers(page, known).message()), HasSubstr("together with votes"));
 }
 
 }  // namespace

@@ -93,13 +93,13 @@ TEST_F(BackupFileTest, AnyDamageIsNamed) {
     EXPECT_THAT(Read(), HasSubstr(file_ + ": ")) << "damaged at " << i;
   }
   SetBytes(bytes + "x");
-  EXPECT_THAT(Read(), HasSubstr("something follows its end"));
+  EXPECT_THAT(Read(), HasSubstr("data follows its end"));
 }
 
 TEST_F(BackupFileTest, WhatDoesNotBelongThereIsNoBackup) {
   EXPECT_THAT(Read(), HasSubstr("No such file"));
   SetBytes("# decree export of revision 5");
-  EXPECT_THAT(Read(), HasSubstr("this is no backup"));
+  EXPECT_THAT(Read(), HasSubstr("is not a backup"));
 }
 
 TEST_F(BackupFileTest, IsPrivateEvenIfItReplacesAPublicFile) {

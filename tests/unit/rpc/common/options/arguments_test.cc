@@ -103,8 +103,8 @@ TEST_F(ArgumentsTest, WhatIsUnknownIsNamedWithWhatIsNearest) {
   EXPECT_THAT(ErrorOf({"status", "-x"}), Not(HasSubstr("write --")));
   EXPECT_EQ(ErrorOf({"get", "k", "--nodes"}), "--nodes needs a value");
   EXPECT_THAT(ErrorOf({"get", "k", "--nodes", "--help"}), HasSubstr("if it is the value, write --nodes=--help"));
-  EXPECT_THAT(ErrorOf({"put", "k", "two", "words"}), HasSubstr("\"words\" is one word too many"));
-  EXPECT_THAT(ErrorOf({"status", "get"}), HasSubstr("\"get\" is one word too many"));
+  EXPECT_THAT(ErrorOf({"put", "k", "two", "words"}), HasSubstr("\"words\" is one argument too many"));
+  EXPECT_THAT(ErrorOf({"status", "get"}), HasSubstr("\"get\" is one argument too many"));
 }
 
 }  // namespace

@@ -10,8 +10,11 @@ TEST(UnitsTest, DurationsHaveUnitsOrAreSeconds) {
   EXPECT_EQ(*ParseDuration("1.5s"), Milliseconds(1500));
   EXPECT_EQ(*ParseDuration("2m30s"), Seconds(150));
   EXPECT_EQ(*ParseDuration("5"), Seconds(5));
+  EXPECT_EQ(*ParseDuration("7d"), Seconds(604'800));
+  EXPECT_EQ(*ParseDuration("0.5d1h"), Seconds(13 * 3600));
   EXPECT_EQ(*ParseDuration("0.25"), Milliseconds(250));
-  for (const char* const text : {"", "s", "fast", "5 s", "5 seconds", "inf", "-inf", "2ms1ms2x"}) {
+  for (const char* const text : {"", "s", "fast", "5 s", "5 seconds", "inf", "-inf", "2ms1ms2x", "d", "1d1d", "1d-1h",
+                                 "1days", "99999999999999999d"}) {
     EXPECT_FALSE(ParseDuration(text).ok()) << text;
   }
 }
@@ -21,8 +24,11 @@ TEST(UnitsTest, SizesHaveUnitsOrAreBytes) {
   EXPECT_EQ(*ParseBytes("3KiB"), 3072u);
   EXPECT_EQ(*ParseBytes("100B"), 100u);
   EXPECT_EQ(*ParseBytes("100"), 100u);
+  EXPECT_EQ(*ParseBytes("2Gi"), uint64_t{2} << 30);
+  EXPECT_EQ(*ParseBytes("2GB"), 2'000'000'000u);
+  EXPECT_EQ(*ParseBytes("3kB"), 3000u);
   for (const char* const text :
-       {"", "MiB", "64 MiB", "64MB", "64m", "-1", "1.5GiB", "99999999999999999999", "16777216TiB"}) {
+       {"", "MiB", "64 MiB", "64iB", "64BB", "64Mb", "64m", "-1", "1.5GiB", "99999999999999999999", "16777216TiB"}) {
     EXPECT_FALSE(ParseBytes(text).ok()) << text;
   }
 }

@@ -97,7 +97,7 @@ TEST_F(DirectoryBackupTest, HasWhatWasAcceptedAndLeavesItOutOfTheStore) {
   for (int i = 0; i < 2; ++i) {
     const auto done = BackUpDirectory(server_, file, files_);
     ASSERT_TRUE(done.ok()) << done.status();
-    EXPECT_THAT(*done, HasSubstr("everything up to slot 2, and what this node has heard of up to slot 12"));
+    EXPECT_THAT(*done, HasSubstr("all chosen writes up to slot 2, and unconfirmed writes up to slot 12"));
     EXPECT_EQ(KeysIn(file), "a b c d e f g h i j k l ");
   }
   const auto home = kv::StoreHome::Open(files_, StorePath(server_.data), server_.store);
@@ -122,7 +122,7 @@ TEST_F(DirectoryBackupTest, WhereTheLogIsDamagedTheStoreIsBetterThanNothing) {
   std::ofstream(promise, std::ios::in) << std::string(std::filesystem::file_size(promise), 'x');
   const auto done = BackUpDirectory(server_, file, files_);
   ASSERT_TRUE(done.ok()) << done.status();
-  EXPECT_THAT(*done, AllOf(HasSubstr("what its store has, up to slot 2"), HasSubstr("log/promise is damaged")));
+  EXPECT_THAT(*done, AllOf(HasSubstr("the store alone, up to slot 2"), HasSubstr("log/promise is damaged")));
   EXPECT_EQ(KeysIn(file), "a b ");
 }
 
@@ -130,13 +130,13 @@ TEST_F(DirectoryBackupTest, WhatCannotBeRestoredLeavesNothing) {
   Accept({"a"}, Slot(1));
   const std::string file = directory_ + "/backup";
   ASSERT_TRUE(BackUpDirectory(server_, file, files_).ok());
-  EXPECT_THAT(std::string(Restore("-").status().message()), HasSubstr("is read twice"));
+  EXPECT_THAT(std::string(Restore("-").status().message()), HasSubstr("must be a file, not a pipe"));
   EXPECT_FALSE(std::filesystem::exists(restored_));
-  EXPECT_THAT(std::string(Restore(file, uint64_t{1} << 50).status().message()), HasSubstr("MiB are missing"));
+  EXPECT_THAT(std::string(Restore(file, uint64_t{1} << 50).status().message()), HasSubstr("does not fit on the disk"));
   EXPECT_TRUE(std::filesystem::is_empty(restored_));
   EXPECT_TRUE(Restore(file).ok());
   EXPECT_TRUE(Open(restored_).ok());
-  EXPECT_THAT(std::string(Restore(file).status().message()), HasSubstr("it is formatted already"));
+  EXPECT_THAT(std::string(Restore(file).status().message()), HasSubstr("the directory is formatted already"));
   EXPECT_TRUE(Open(restored_).ok());
 }
 
@@ -147,8 +147,8 @@ TEST_F(DirectoryBackupTest, ARestoreThatWasCutOffBeginsAnew) {
   ASSERT_TRUE(Restore(file).ok());
   // As if it had been killed before the end.
   ASSERT_TRUE(files_.Create(restored_ + "/" + kRestoringFile).ok());
-  EXPECT_THAT(std::string(Open(restored_).message()), HasSubstr("`decreed restore` has not ended here. Run it again"));
-  EXPECT_THAT(std::string(PrepareDataDirectory(restored_, files_).message()), HasSubstr("has not ended here"));
+  EXPECT_THAT(std::string(Open(restored_).message()), HasSubstr("`decreed restore` did not finish here. Run it again"));
+  EXPECT_THAT(std::string(PrepareDataDirectory(restored_, files_).message()), HasSubstr("did not finish here"));
   {
     const auto other = files_.Lock(restored_ + "/" + kRestoringFile);
     EXPECT_THAT(std::string(Restore(file).status().message()), HasSubstr("another process"));

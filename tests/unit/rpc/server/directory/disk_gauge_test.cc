@@ -66,13 +66,13 @@ TEST_F(DiskGaugeTest, TheOperatorIsWarnedEarly) {
   Measure(100);
   EXPECT_THAT(gauge_.Problems(), ElementsAre(HasSubstr("nearly full: 100 MiB are free at data")));
   Measure(5000, 900);
-  EXPECT_THAT(gauge_.Problems(), ElementsAre(HasSubstr("the store is nearly full: it takes 900 MiB")));
+  EXPECT_THAT(gauge_.Problems(), ElementsAre(HasSubstr("the store is nearly full: its size is 900 MiB")));
   Measure(5000, 1001);
   EXPECT_THAT(gauge_.Problems(), ElementsAre(HasSubstr("or raise the quota")));
   Measure(40);
-  EXPECT_THAT(gauge_.Problems(), ElementsAre(HasSubstr("takes deletes and compactions only")));
+  EXPECT_THAT(gauge_.Problems(), ElementsAre(HasSubstr("accepts only deletes and compactions")));
   Measure(10);
-  EXPECT_THAT(gauge_.Problems(), ElementsAre(HasSubstr("takes no writes")));
+  EXPECT_THAT(gauge_.Problems(), ElementsAre(HasSubstr("rejects all writes")));
 }
 
 }  // namespace

@@ -71,7 +71,7 @@ const paxos::NotesRecord kOthers = {.ages = {{paxos::NodeId(2), {.starts = 1, .l
 TEST_F(RebuildTest, AWholeLogBuildsTheStateAnew) {
   const auto done = Rebuild();
   ASSERT_TRUE(done.ok()) << done.status();
-  EXPECT_THAT(*done, HasSubstr("n1 builds it anew from its log"));
+  EXPECT_THAT(*done, HasSubstr("n1 rebuilds it from its log"));
   EXPECT_THAT(asked_for_, IsEmpty());
   EXPECT_FALSE(files_.Exists("data/store/table") || files_.Exists("data/store-2/table"));
   EXPECT_TRUE(files_.Exists("data/store.old/table")) << "somebody has put that aside";
@@ -83,7 +83,7 @@ TEST_F(RebuildTest, WhereTheLogWasTrimmedTheStateComesFromAnotherNode) {
   Trim();
   const auto done = Rebuild();
   ASSERT_TRUE(done.ok()) << done.status();
-  EXPECT_THAT(*done, HasSubstr("takes in that of another node"));
+  EXPECT_THAT(*done, HasSubstr("downloads a snapshot from another node"));
   EXPECT_FALSE(files_.Exists("data/store/table") || files_.Exists("data/store-2/table"));
   EXPECT_TRUE(files_.Exists("data/store.replaced"));
   EXPECT_THAT(asked_for_, ElementsAre(Slot(9)));
@@ -117,7 +117,7 @@ TEST_F(RebuildTest, WhereAStateWasInstalledTheLogIsNotWhole) {
     ASSERT_TRUE(store.ok()) << store.status();
     ASSERT_TRUE((*home)->Replace(*std::move(store), 1, Slot(9)).ok());
   }
-  EXPECT_THAT(*Rebuild(), HasSubstr("takes in that of another node"));
+  EXPECT_THAT(*Rebuild(), HasSubstr("downloads a snapshot from another node"));
   EXPECT_THAT(asked_for_, ElementsAre(Slot(9)));
   const auto log = OpenDataDirectory(server_, files_, nullptr);
   EXPECT_EQ((*log)->recovered().trim_point, Slot(9));
@@ -128,7 +128,7 @@ TEST_F(RebuildTest, ARestoredStateComesFromAnotherNode) {
   server_.data = "restored";
   Format({.slot = Slot(9), .checksum = 7});
   Write(kOthers);
-  EXPECT_THAT(*Rebuild(), HasSubstr("takes in that of another node"));
+  EXPECT_THAT(*Rebuild(), HasSubstr("downloads a snapshot from another node"));
   EXPECT_THAT(asked_for_, ElementsAre(Slot(9)));
 }
 
@@ -157,17 +157,17 @@ TEST_F(RebuildTest, OnlyAMemberWithASoundStateIsASource) {
   sound.set_applied_index(9);
   for (const uint32_t node : {1, 2}) sound.add_members()->set_id(node);
   EXPECT_EQ(WhyNoSource(sound, self, Slot(9)), "");
-  EXPECT_EQ(WhyNoSource(sound, self, Slot(10)), "n2 has not got it");
+  EXPECT_EQ(WhyNoSource(sound, self, Slot(10)), "n2 is too far behind");
   const auto why = [&](const auto& change) {
     v1::NodeStatusResponse status = sound;
     change(status);
     return WhyNoSource(status, self, paxos::kNoSlot);
   };
-  EXPECT_EQ(why([](auto& status) { status.set_applied_index(0); }), "n2 has not got it") << "it has given it up";
-  EXPECT_EQ(why([](auto& status) { status.set_cluster("other"); }), "it is of cluster 'other'");
-  EXPECT_EQ(why([](auto& status) { status.set_node(1); }), "it is this node");
+  EXPECT_EQ(why([](auto& status) { status.set_applied_index(0); }), "n2 is too far behind") << "it has given it up";
+  EXPECT_EQ(why([](auto& status) { status.set_cluster("other"); }), "the node belongs to cluster 'other'");
+  EXPECT_EQ(why([](auto& status) { status.set_node(1); }), "the address is this node's own");
   EXPECT_EQ(why([](auto& status) { status.mutable_members()->RemoveLast(); }), "n2 was removed");
-  EXPECT_EQ(why([](auto& status) { status.mutable_members(0)->set_id(3); }), "n2 knows no n1");
+  EXPECT_EQ(why([](auto& status) { status.mutable_members(0)->set_id(3); }), "n2 does not know the member n1");
   const auto spoil = [](auto& status) {
     status.add_alarms()->set_node(2);
     status.mutable_alarms(0)->set_kind("wrong-state");

@@ -24,7 +24,7 @@ TEST(LoggingTest, ABugIsToldInTheLastLine) {
         static_cast<void>(StartLogging({}));
         CHECK_EQ(1 + 1, 3) << "arithmetic";
       },
-      "decreed has ended itself because of a bug: logging_test.cc:[0-9]+: Check failed: 1 \\+ 1 == 3 \\(2 vs. 3\\) "
+      "decreed aborted because of a bug: logging_test.cc:[0-9]+: Check failed: 1 \\+ 1 == 3 \\(2 vs. 3\\) "
       "arithmetic\n$");
 }
 

@@ -20,7 +20,7 @@ TEST(ProcessSignalsTest, EndAProcessThatStartsAtOnce) {
         kill(getpid(), SIGTERM);
         pause();
       },
-      testing::ExitedWithCode(0), "a signal ends the node before it serves");
+      testing::ExitedWithCode(0), "received a signal during startup");
 }
 
 TEST(ProcessSignalsTest, WhatWasOnlyBegunHasFailed) {

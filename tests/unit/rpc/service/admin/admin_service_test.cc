@@ -99,7 +99,7 @@ TEST_F(AdminServiceTest, RequestsAreSmall) {
 TEST_F(AdminServiceTest, ANodeAloneHasNobodyToHandOverTo) {
   node_.AwaitLeadership();
   EXPECT_EQ(Transfer(1).response.leader(), 1u) << "it leads already";
-  EXPECT_THAT(Transfer(9).status.error_message(), HasSubstr("n9 is no voting member"));
+  EXPECT_THAT(Transfer(9).status.error_message(), HasSubstr("n9 is not a voting member"));
   EXPECT_EQ(Transfer(9).status.error_code(), StatusCode::FAILED_PRECONDITION);
   EXPECT_TRUE(node_.node().ReadUnderLease()) << "it leads no more";
 }
@@ -124,7 +124,7 @@ TEST_F(AdminOfThreeTest, AFollowerNamesTheLeader) {
   node_.Follow(5);
   const auto refused = Transfer(1);
   EXPECT_EQ(refused.status.error_code(), StatusCode::UNAVAILABLE);
-  EXPECT_THAT(refused.status.error_message(), HasSubstr("n1 does not lead"));
+  EXPECT_THAT(refused.status.error_message(), HasSubstr("n1 is not the leader"));
   EXPECT_EQ(refused.detail.leader(), 2u);
 }
 
@@ -132,7 +132,7 @@ TEST_F(AdminOfThreeTest, AHeirThatIsNotHeardIsRefused) {
   Lead();
   const auto refused = Transfer(3);
   EXPECT_EQ(refused.status.error_code(), StatusCode::FAILED_PRECONDITION);
-  EXPECT_THAT(refused.status.error_message(), HasSubstr("n3 was not heard from lately"));
+  EXPECT_THAT(refused.status.error_message(), HasSubstr("n3 has not responded recently"));
   EXPECT_TRUE(node_.node().ReadUnderLease());
 }
 
@@ -144,7 +144,7 @@ TEST_F(AdminOfThreeTest, ATransferIsAnsweredWhenTheHeirLeads) {
   node_.TurnUntil([this] { return node_.node().replica().leader() == paxos::kNoNode; });
   const auto another = Transfer(2);
   EXPECT_EQ(another.status.error_code(), StatusCode::FAILED_PRECONDITION);
-  EXPECT_THAT(another.status.error_message(), HasSubstr("another transfer is under way"));
+  EXPECT_THAT(another.status.error_message(), HasSubstr("another leadership transfer is in progress"));
   node_.Follow(round + 1);
   const auto answer = client_.AnswerTo<v1::TransferLeadershipResponse>(call);
   EXPECT_TRUE(answer.status.ok()) << answer.status.error_message();
@@ -168,7 +168,7 @@ TEST_F(AdminOfThreeTest, WhoeverAsksDuringATransferIsNotSentBackHere) {
   node_.is_stuck = false;
   EXPECT_EQ(node_.node().replica().leader(), paxos::NodeId(1)) << "it has not handed over yet";
   EXPECT_EQ(refused.status.error_code(), StatusCode::UNAVAILABLE);
-  EXPECT_THAT(refused.status.error_message(), HasSubstr("n1 is handing leadership over"));
+  EXPECT_THAT(refused.status.error_message(), HasSubstr("n1 is transferring leadership"));
   EXPECT_EQ(refused.detail.reason(), v1::ErrorDetail::REASON_ASK_ANOTHER);
   EXPECT_EQ(refused.detail.leader(), 0u);
 }
@@ -180,7 +180,7 @@ TEST_F(AdminOfThreeTest, AnHeirThatDoesNotStandIsTold) {
   Lead();
   const auto answer = client_.AnswerTo<v1::TransferLeadershipResponse>(call);
   EXPECT_EQ(answer.status.error_code(), StatusCode::FAILED_PRECONDITION);
-  EXPECT_THAT(answer.status.error_message(), HasSubstr("no other node has taken it, and n1 leads again"));
+  EXPECT_THAT(answer.status.error_message(), HasSubstr("no other node took over, and n1 is the leader again"));
 }
 
 // Each costs a moment without a leader, and any client may ask.
@@ -194,7 +194,7 @@ TEST_F(AdminOfThreeTest, LeadershipIsNotHandedOverAllTheTime) {
   }
   const auto refused = Transfer(2);
   EXPECT_EQ(refused.status.error_code(), StatusCode::RESOURCE_EXHAUSTED);
-  EXPECT_THAT(refused.status.error_message(), HasSubstr("n1 has handed leadership over 3 times within 15 seconds"));
+  EXPECT_THAT(refused.status.error_message(), HasSubstr("n1 has transferred leadership 3 times within 15 seconds"));
   EXPECT_TRUE(node_.node().ReadUnderLease()) << "it leads no more";
   node_.Follow(node_.node().replica().ballot().round + 1);
   const auto elsewhere = Transfer(1);

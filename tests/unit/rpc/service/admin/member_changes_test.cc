@@ -80,7 +80,7 @@ TEST_F(MemberChangesTest, WhatCannotBeIsRefused) {
     last.set_dry_run(is_dry);
     const auto refused = Change(last);
     EXPECT_EQ(refused.status.error_code(), StatusCode::FAILED_PRECONDITION);
-    EXPECT_THAT(refused.status.error_message(), HasSubstr("n1 is the only member with a vote"));
+    EXPECT_THAT(refused.status.error_message(), HasSubstr("n1 is the only voting member"));
   }
 }
 

@@ -8,36 +8,27 @@ namespace {
 constexpr Time kFirst{Seconds(100)};
 
 TEST(ProblemAgesTest, AProblemCountsFromWhenItWasFirstSeenUntilItIsMissing) {
+  const NodeProblem a{v1::Problem::CODE_MEMORY};
+  const NodeProblem b{v1::Problem::CODE_OVERLOAD};
   ProblemAges ages;
-  ages.Update({{.text = "a"}}, kFirst);
-  ages.Update({{.text = "b"}, {.text = "a"}}, kFirst + Seconds(1));
-  EXPECT_EQ(ages.AgeOf({.text = "a"}, kFirst + Seconds(3)), Seconds(3));
-  EXPECT_EQ(ages.AgeOf({.text = "b"}, kFirst + Seconds(3)), Seconds(2));
-  ages.Update({{.text = "b"}}, kFirst + Seconds(4));
-  ages.Update({{.text = "a"}, {.text = "b"}}, kFirst + Seconds(5));
-  EXPECT_EQ(ages.AgeOf({.text = "a"}, kFirst + Seconds(5)), Seconds(0));
-  EXPECT_EQ(ages.AgeOf({.text = "b"}, kFirst + Seconds(5)), Seconds(4));
+  ages.Update({a}, kFirst);
+  ages.Update({b, a}, kFirst + Seconds(1));
+  EXPECT_EQ(ages.AgeOf(a, kFirst + Seconds(3)), Seconds(3));
+  EXPECT_EQ(ages.AgeOf(b, kFirst + Seconds(3)), Seconds(2));
+  ages.Update({b}, kFirst + Seconds(4));
+  ages.Update({a, b}, kFirst + Seconds(5));
+  EXPECT_EQ(ages.AgeOf(a, kFirst + Seconds(5)), Seconds(0));
+  EXPECT_EQ(ages.AgeOf(b, kFirst + Seconds(5)), Seconds(4));
 }
 
-TEST(ProblemAgesTest, FiguresMayChangeButNotWhichNodeItIs) {
+TEST(ProblemAgesTest, TheTextMayChangeButNotThePeer) {
+  constexpr auto kCode = v1::Problem::CODE_PEER_UNREACHABLE;
   ProblemAges ages;
-  ages.Update({{.text = "only 300 MiB are free"}, {.text = "no connection to n12"}}, kFirst);
+  ages.Update({{kCode, "refused", 2}}, kFirst);
   const Time later = kFirst + Seconds(5);
-  ages.Update({{.text = "only 9 MiB are free"}, {.text = "no connection to n13"}}, later);
-  EXPECT_EQ(ages.AgeOf({.text = "only 9 MiB are free"}, later), Seconds(5));
-  EXPECT_EQ(ages.AgeOf({.text = "no connection to n13"}, later), Seconds(0));
-}
-
-TEST(ProblemAgesTest, AConnectionMayBeMissingForOneReasonAfterAnother) {
-  ProblemAges ages;
-  ages.Update({{v1::Problem::CODE_PEER_UNREACHABLE, "no connection to n2 at 10.0.0.2:7102: refused"}}, kFirst);
-  const Time later = kFirst + Seconds(5);
-  ages.Update({{v1::Problem::CODE_PEER_UNREACHABLE, "no connection to n2 at 10.0.0.2:7102: the peer has closed it"}},
-              later);
-  EXPECT_EQ(
-      ages.AgeOf({v1::Problem::CODE_PEER_UNREACHABLE, "no connection to n2 at 10.0.0.2:7102: the peer has closed it"},
-                 later),
-      Seconds(5));
+  ages.Update({{kCode, "timed out", 2}, {kCode, "refused", 3}}, later);
+  EXPECT_EQ(ages.AgeOf({kCode, "timed out", 2}, later), Seconds(5));
+  EXPECT_EQ(ages.AgeOf({kCode, "refused", 3}, later), Seconds(0));
 }
 
 }  // namespace

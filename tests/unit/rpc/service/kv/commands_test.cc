@@ -46,7 +46,7 @@ TEST(CommandsTest, AWriteTakesKeyAndValueOutOfItsRequest) {
 TEST(CommandsTest, ASwapSaysWhatItExpects) {
   v1::CompareAndSwapRequest request;
   request.set_key("k");
-  EXPECT_THAT(WhatIsWrong(request), HasSubstr("names what it expects"));
+  EXPECT_THAT(WhatIsWrong(request), HasSubstr("must name what it expects"));
   request.set_expected_absent(false);
   EXPECT_THAT(WhatIsWrong(request), HasSubstr("expected_absent is false"));
   request.set_expected_version(0);
@@ -82,9 +82,9 @@ TEST(CommandsTest, WhatConcernsSessionsNamesThemOrNot) {
   v1::OpenSessionRequest open;
   EXPECT_EQ(WhatIsWrong(open), "");
   open.mutable_header()->set_session(7);
-  EXPECT_THAT(WhatIsWrong(open), HasSubstr("given to it, not chosen"));
+  EXPECT_THAT(WhatIsWrong(open), HasSubstr("the cluster assigns the session id"));
   v1::CloseSessionRequest close;
-  EXPECT_THAT(WhatIsWrong(close), HasSubstr("the session to close is not given"));
+  EXPECT_THAT(WhatIsWrong(close), HasSubstr("must name the session to close"));
   close.mutable_header()->set_session(7);
   EXPECT_EQ(WhatIsWrong(close), "");
   v1::OutcomeRequest outcome;
@@ -97,7 +97,7 @@ TEST(CommandsTest, WhatConcernsSessionsNamesThemOrNot) {
 }
 
 TEST(CommandsTest, WhatAnotherNodeForwardsIsCheckedLikewise) {
-  EXPECT_THAT(std::string(Check(v1::Command()).message()), HasSubstr("no operation that is known here"));
+  EXPECT_THAT(std::string(Check(v1::Command()).message()), HasSubstr("no operation that this version knows"));
   v1::Command command;
   command.mutable_put()->set_key("");
   EXPECT_THAT(std::string(Check(command).message()), HasSubstr("the key is empty"));
@@ -116,7 +116,7 @@ TEST(CommandsTest, WhatAReadSaysOfFreshnessMustSuitItsMode) {
   EXPECT_THAT(problem("read: READ_MODE_BOUNDED"), HasSubstr("needs freshness.staleness_max_us"));
   EXPECT_THAT(problem("read: READ_MODE_AT_LEAST"), HasSubstr("needs freshness.at_least"));
   EXPECT_THAT(problem("read: READ_MODE_STALE freshness {staleness_max_us: 1}"), HasSubstr("only a bounded read"));
-  EXPECT_THAT(problem("read: READ_MODE_STALE freshness {at_least: '5-abcdef'}"), HasSubstr("has no token"));
+  EXPECT_THAT(problem("read: READ_MODE_STALE freshness {at_least: '5-abcdef'}"), HasSubstr("cannot have a read token"));
   EXPECT_THAT(problem("freshness {at_least: '5'}"), HasSubstr("malformed"));
 }
 

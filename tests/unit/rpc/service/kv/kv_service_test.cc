@@ -241,7 +241,7 @@ TEST_F(KvServiceTest, WhatIsOverALimitIsRefusedWithTheLimit) {
   expect_refusal(Get(""), "key");
   v1::CompareAndSwapRequest swap;
   swap.set_key("k");
-  expect_refusal(Ask<v1::CompareAndSwapResponse>("CompareAndSwap", swap), "names what it expects");
+  expect_refusal(Ask<v1::CompareAndSwapResponse>("CompareAndSwap", swap), "must name what it expects");
   EXPECT_EQ(node_.admission().requests(), 0u);
 }
 
@@ -318,7 +318,7 @@ TEST_F(KvServiceTest, AnEndOfAPipelineHasItsDetail) {
   client_.Write(stream, no_batch);
   const auto end = client_.AnswerTo<v1::ResponseBatch>(stream);
   EXPECT_EQ(end.status.error_code(), StatusCode::INVALID_ARGUMENT);
-  EXPECT_THAT(end.status.error_message(), HasSubstr("is no decree.v1.RequestBatch"));
+  EXPECT_THAT(end.status.error_message(), HasSubstr("is not a valid decree.v1.RequestBatch"));
   EXPECT_EQ(end.detail.outcome(), v1::ErrorDetail::OUTCOME_UNKNOWN);
 }
 
@@ -369,7 +369,7 @@ TEST_F(KvServiceTest, ADeleteThatHasWaitedForTheDiskInVainIsToldSo) {
   const auto refused = client_.AnswerTo<v1::DeleteResponse>(call);
   node_.is_stuck = false;
   EXPECT_EQ(refused.detail.reason(), v1::ErrorDetail::REASON_DISK_FULL);
-  EXPECT_THAT(refused.status.error_message(), HasSubstr("lacks 5 MiB of room at data"));
+  EXPECT_THAT(refused.status.error_message(), HasSubstr("lacks 5 MiB of free space at data"));
 }
 
 // ---- The same, with room for two requests ----
@@ -484,7 +484,7 @@ TEST_F(LeaderlessKvServiceTest, WritesAndFreshReadsSayThatNobodyLeads) {
   EXPECT_EQ(put.detail.reason(), v1::ErrorDetail::REASON_ASK_ANOTHER);
   const auto get = Get("k", v1::READ_MODE_LINEARIZABLE, Seconds(1));
   EXPECT_EQ(get.status.error_code(), StatusCode::UNAVAILABLE);
-  EXPECT_THAT(get.status.error_message(), HasSubstr("a stale read would be"));
+  EXPECT_THAT(get.status.error_message(), HasSubstr("a stale read (--read stale) would succeed"));
   const auto stale = Get("k", v1::READ_MODE_STALE);
   EXPECT_TRUE(stale.status.ok()) << stale.status.error_message();
 }
@@ -495,7 +495,7 @@ TEST_F(LeaderlessKvServiceTest, AFollowerNamesTheLeaderToThoseWhoWantNoForwardin
   put.mutable_header()->set_no_forwarding(true);
   const auto refused = Put(put);
   EXPECT_EQ(refused.status.error_code(), StatusCode::UNAVAILABLE);
-  EXPECT_THAT(refused.status.error_message(), HasSubstr("n1 does not lead"));
+  EXPECT_THAT(refused.status.error_message(), HasSubstr("n1 is not the leader"));
   EXPECT_EQ(refused.detail.leader(), 2u);
   EXPECT_EQ(refused.detail.leader_address(), paxos::Voters(3).members[1].client_address);
   v1::GetRequest get;
@@ -572,7 +572,7 @@ TEST_F(LeaderlessKvServiceTest, QuarantinedNodeSendsWritesToAnotherNode) {
   const auto put = Put(MakePut("k", "v"));
   EXPECT_EQ(put.detail.reason(), v1::ErrorDetail::REASON_ASK_ANOTHER);
   EXPECT_EQ(put.detail.outcome(), v1::ErrorDetail::OUTCOME_NOT_EXECUTED);
-  EXPECT_THAT(put.status.error_message(), HasSubstr("n1 serves nothing"));
+  EXPECT_THAT(put.status.error_message(), HasSubstr("n1 cannot serve requests"));
   EXPECT_FALSE(node_.kv().IsReady());
 }
 
