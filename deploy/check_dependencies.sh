@@ -14,10 +14,10 @@ libraries=(
 case ${1:-} in
   --tests) commands+=(openssl pkg-config python3 clang-format groff xz curl) ;;
   --fuzz) commands+=(clang++) ;;
-  --lint) commands+=(clang++ clang-tidy shellcheck mypy python3) ;;
+  --lint) commands+=(clang++ clang-tidy shellcheck python3) ;;
   --bench) commands+=(python3 strace) ;;
-  --package) commands+=(dpkg-deb dpkg-shlibdeps file) ;;
-  --monitoring | --hosts | --containers) commands+=(apt-get) ;;
+  --package) commands+=(dpkg-deb objdump) ;;
+  --clients | --etcd | --monitoring | --hosts | --containers) commands+=(apt-get) ;;
   "") ;;
   -h | --help) sed -n '1d; /^#/!q; s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; exit ;;
   *) echo "check_dependencies.sh: unknown option $1; see packages.sh --help" >&2; exit 2 ;;

@@ -5,7 +5,7 @@
 #   --fuzz    also those for the tests and the fuzzers
 #   --lint    also those for the linters
 #   --bench   also those for the benchmark scripts
-#   --package, --etcd, --monitoring, --hosts, --containers
+#   --package, --clients, --etcd, --monitoring, --hosts, --containers
 #             also those for building .deb files, or for that part of the tests
 set -euo pipefail
 
@@ -21,8 +21,9 @@ for_tests=(systemd clang-format groff-base python3-grpcio python3-protobuf pytho
 case ${1:-} in
   --tests) packages+=("${for_tests[@]}") ;;
   --fuzz) packages+=("${for_tests[@]}" clang libclang-rt-dev) ;;
-  --lint) packages+=(clang clang-tidy shellcheck mypy python3-venv) ;;
-  --bench) packages+=(python3 strace) ;;
+  --lint) packages+=(clang clang-tidy shellcheck python3-venv) ;;
+  --bench) packages+=(python3 python3-venv strace) ;;
+  --clients) packages+=("${for_tests[@]}" git python3-venv) ;;
   --package) packages+=(dpkg-dev file) ;;
   --etcd) packages+=("${for_tests[@]}" etcd-client python3-etcd3 python3-etcd patroni postgresql maven default-jdk-headless) ;;
   --monitoring) packages+=(python3 chromium chromium-driver fonts-dejavu-core) ;;

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # lab.sh COUNT COMMAND...: runs a command on a private network with COUNT Debian hosts, 10.86.0.11 and up. Each is a
-# container with systemd and sshd, made from $TOOLS/host. Everything is removed afterwards.
+# container with systemd and sshd, made from $TOOLS/host or, for every second one, Debian 13 in $TOOLS/host13.
+# Everything is removed afterwards.
 #
 # The command gets $LAB, a directory with `ssh_config`, and can run `lab.sh boot N` and `lab.sh crash N`.
 set -euo pipefail
@@ -16,9 +17,9 @@ own_cgroups() {
 }
 
 create() {  # N
-  local root=$LAB/host$1
+  local root=$LAB/host$1 images=(host13 host)
   mkdir -p "$root" "$root.upper" "$root.work"
-  mount -t overlay overlay -o "lowerdir=$TOOLS/host,upperdir=$root.upper,workdir=$root.work" "$root"
+  mount -t overlay overlay -o "lowerdir=$TOOLS/${images[$1 % 2]},upperdir=$root.upper,workdir=$root.work" "$root"
   echo "host$1" >"$root/etc/hostname"
   echo "127.0.1.1 host$1" >>"$root/etc/hosts"
   useradd --prefix "$root" --create-home --password '*' admin
@@ -67,7 +68,7 @@ inside() {  # COUNT COMMAND...
   ip address add 10.86.0.1/24 dev lab
   ip link set lab up
   ssh-keygen -q -t ed25519 -N '' -f "$LAB/key"
-  echo "* $(cat "$TOOLS/host/etc/ssh/ssh_host_ed25519_key.pub")" >"$LAB/known_hosts"
+  sed 's/^/* /' "$TOOLS"/host{,13}/etc/ssh/ssh_host_ed25519_key.pub >"$LAB/known_hosts"
   printf '%s\n' "User admin" "IdentityFile $LAB/key" "UserKnownHostsFile $LAB/known_hosts" "BatchMode yes" "ConnectTimeout 10" >"$LAB/ssh_config"
   for ((n = 1; n <= $1; n++)); do create $n; boot $n; done
   "${@:2}"

@@ -92,6 +92,8 @@ class Page(ClusterTest):
                 "--channels=1",
                 "--mix=put=25,get=75",
                 "--rate=2000",
+                "--preload",
+                "--keys=100000",
             ],
         )
         wait_for(lambda: self.text("#health") == "Healthy" and self.states() == ["follower", "follower", "leader"])
@@ -117,6 +119,7 @@ class Page(ClusterTest):
         )
         self.assertEqual(self.text("#health"), "Degraded")
         self.assertIn("does not respond", self.text("#problems"))
+        wait_for(lambda: self.evaluate("document.querySelectorAll('#problems .bad').length") == 1)
         self.screenshot("killed-leader", scheme="dark")
         self.screenshot("killed-leader-phone", width=360)
         self.assertEqual(self.drive("/se/log", type="browser"), [])

@@ -22,20 +22,20 @@ need_prometheus() {
   rm "$TOOLS"/prometheus_*.deb
 }
 
-need_bare_root() {
-  [ ! -d "$TOOLS/bare" ] || return 0
+need_bare_root() {  # NAME SUITE
+  [ ! -d "$TOOLS/$1" ] || return 0
   rm -rf "$TOOLS/bare.part"
-  isolated debootstrap --variant=minbase bookworm "$TOOLS/bare.part" >"$TOOLS/debootstrap.log" || skip "debootstrap failed"
-  mv "$TOOLS/bare.part" "$TOOLS/bare"
+  isolated debootstrap --variant=minbase "$2" "$TOOLS/bare.part" >"$TOOLS/debootstrap.log" || skip "debootstrap failed"
+  mv "$TOOLS/bare.part" "$TOOLS/$1"
 }
 
 # A server as a provider delivers it. The hosts have no route out, so apt's cache holds the package's dependencies.
-need_host_root() {  # PACKAGE
-  local root=$TOOLS/host depends
+need_host_root() {  # PACKAGE [SUFFIX]
+  local root=$TOOLS/host${2:-} depends
   depends=$(dpkg-deb -f "$1" Depends)
   [ "$(cat "$root.depends" 2>/dev/null)" != "$depends" ] || return 0
   rm -rf "$root" "$root.depends"
-  cp -a "$TOOLS/bare" "$root"
+  cp -a "$TOOLS/bare${2:-}" "$root"
   printf '#!/bin/sh\nexit 101\n' | install /dev/stdin "$root/usr/sbin/policy-rc.d"
   # shellcheck disable=SC2016 # The inner shell expands it.
   DEBIAN_FRONTEND=noninteractive isolated chroot "$root" sh -ec 'apt-get update; apt-get install -y --no-install-recommends systemd-sysv dbus openssh-server sudo
@@ -52,11 +52,12 @@ need_kubernetes_tools() {
     kubernetes-helm kubernetes-server kubernetes-client etcd docker-compose || skip "cannot install the tools from conda-forge"
 }
 
-# Sets PACKAGE, and NEXT_PACKAGE to one with a higher version and feature level.
+# Sets TARBALL and PACKAGE, and NEXT_PACKAGE to one with a higher version and feature level.
 need_debs() {
   local next=$TOOLS/next
   "$top/deploy/build.sh" -DDECREE_TESTS=ON next_decreed
-  PACKAGE=$("$top/deploy/package.sh")
+  TARBALL=$("$top/deploy/package.sh" --tarball)
+  PACKAGE=$(echo "${TARBALL%/*}"/decree_*.deb)
   NEXT_PACKAGE=$next.deb
   rm -rf "$next"
   dpkg-deb -R "$PACKAGE" "$next"
@@ -64,7 +65,7 @@ need_debs() {
   sed -i -e '/^Version:/s/$/+next/' -e '/^Provides:/s/= /= 1/' "$next/DEBIAN/control"
   echo "# An option of the next version." >>"$next/etc/decree/decreed.toml"
   dpkg-deb -Zgzip -z1 -b "$next" "$NEXT_PACKAGE" >/dev/null
-  export PACKAGE NEXT_PACKAGE
+  export TARBALL PACKAGE NEXT_PACKAGE
 }
 
 case ${1:-} in
@@ -78,12 +79,15 @@ case ${1:-} in
   packages | hosts)
     need_root
     need_packages --hosts
-    need_bare_root
+    need_bare_root bare bookworm
+    need_bare_root bare13 trixie
     need_debs
     if [ "$1" = packages ]; then
+      for root in bare bare13; do isolated timeout 600 "$here/portable_test.sh" "$TOOLS/$root"; done
       isolated timeout 1800 "$here/packages_test.sh"
     else
       need_host_root "$PACKAGE"
+      need_host_root "$PACKAGE" 13
       "$here/lab.sh" 8 timeout 1800 "$here/hosts_test.sh"
     fi
     ;;
@@ -91,7 +95,7 @@ case ${1:-} in
     need_root
     need_packages --containers
     need_kubernetes_tools
-    need_bare_root
+    need_bare_root bare bookworm
     "$top/deploy/build.sh" decreed decree
     isolated --net timeout 900 "$here/chart_test.py"
     isolated timeout 3600 "$here/image_test.sh"
