@@ -5,7 +5,10 @@ include(GoogleTest)
 # parts of `run.sh --all`: long-sim, long-cluster, hostile and soak.
 
 # The tests' own code is built for quick compilation; what they test is not.
-set(decree_test_options -O0 -g1)
+set(decree_test_options -O0)
+if(NOT DECREE_SANITIZE)
+  list(APPEND decree_test_options $<$<CONFIG:RelWithDebInfo>:-g0>)
+endif()
 # Tests are slow to compile, and an edit recompiles a whole batch.
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 12)
 
@@ -31,3 +34,4 @@ add_subdirectory(process)
 add_subdirectory(compat)
 add_subdirectory(docs)
 add_subdirectory(etcd)
+add_subdirectory(clients)

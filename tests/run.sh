@@ -18,9 +18,10 @@
 #   sanitizers     the address, undefined behaviour and thread sanitizers
 #   fuzz           each fuzz target for a minute
 #   libraries      the quick tier with the newest compiler, gRPC, Protobuf and glog, from conda-forge
+#   clients        the Python client as pip installs it, and the examples of docs/api.md in grpcurl, Python and Go
 #   etcd           a comparison with a real etcd, its clients, Kubernetes and Patroni
 #   monitoring     the alerts, a real Prometheus, and the status page in Chromium
-#   packages       the .deb files in a bare Debian, and FetchContent; needs root
+#   packages       the .deb files and the tarball in a bare Debian 12 and 13, and FetchContent; needs root
 #   hosts          deploy/hosts.sh on hosts with systemd and sshd; needs root
 #   containers     the image, the Compose files and the Helm chart; needs root
 #   lint           clang-tidy, shellcheck, ruff and mypy
@@ -32,7 +33,7 @@ top=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 build=${BUILD_DIR:-$top/build}
 
 readonly all_parts=(quick simulation processes upgrade hostile soak front-threads planted-bugs sanitizers fuzz
-  libraries etcd monitoring packages hosts containers lint)
+  libraries clients etcd monitoring packages hosts containers lint)
 readonly skipped=77  # the exit code of a part that cannot run here
 
 usage_error() { echo "run.sh: $*; see run.sh --help" >&2; exit 2; }
@@ -69,7 +70,7 @@ run_part() {  # NAME [CTEST_OPTION...]
     upgrade) "$top/tests/compat/rolling_upgrade.sh" ;;
     planted-bugs) "$top/tests/sim/planted_bugs.sh" "${@:2}" ;;
     libraries) "$top/tests/current_libraries.sh" "${@:2}" ;;
-    etcd) "$top/tests/etcd/run.sh" "${@:2}" ;;
+    clients | etcd) "$top/tests/$1/run.sh" "${@:2}" ;;
     monitoring | packages | hosts | containers) "$top/tests/deployment/run.sh" "$@" ;;
     sanitizers | fuzz | lint) "$top/tests/$1.sh" "${@:2}" ;;
     *) usage_error "there is no part \"$1\"; the parts are ${all_parts[*]}" ;;

@@ -17,6 +17,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 FOLDERS = (".ci", "bench", "deploy", "docs", "kv", "paxos", "proto", "rpc", "tests")
+GENERATED = ("rpc/python/build/", "rpc/python/decree/v1/")  # by pip
 EXEMPT_LIST = "tests/lint/exempt.txt"
 LANGUAGES = {".cc": "c++", ".h": "c++", ".sh": "shell", ".bash": "shell", ".py": "python"}
 
@@ -38,6 +39,8 @@ def files_to_check(root):
     files = {"c++": [], "shell": [], "python": []}
     for path in sorted(path for folder in FOLDERS for path in (root / folder).rglob("*")):
         name = str(path.relative_to(root))
+        if name.startswith(GENERATED):
+            continue
         if path.is_file() and not path.is_symlink() and name not in exempt and (language := language_of(path)):
             files[language].append(name)
     return files
