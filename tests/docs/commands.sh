@@ -21,7 +21,7 @@ expect 0 "$top/deploy/cluster.sh" up --base-port "$port"
 export DECREE_ENDPOINTS=127.0.0.1:$port,127.0.0.1:$((port + 1)),127.0.0.1:$((port + 2))
 
 # The commands run in a stand-in for the checkout, so that the files they write are not left in the repository.
-mkdir -p "$work/checkout/"{deploy,tests}
+mkdir -p "$work/checkout/deploy"
 cd "$work/checkout"
 ln -s "$BUILD_DIR" build
 forward() {  # SCRIPT [ARGUMENT...]
@@ -30,7 +30,7 @@ forward() {  # SCRIPT [ARGUMENT...]
 }
 forward deploy/cluster.sh
 forward deploy/quickstart.sh
-forward tests/run.sh --help  # This script is part of that run.
+forward deploy/build.sh
 [ "$page" = README.md ] || PATH=$DECREE_BIN:$PATH  # The other pages assume the README's first steps.
 
 # shellcheck disable=SC2016  # sed writes these variables into the generated script.

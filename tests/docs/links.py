@@ -38,7 +38,7 @@ def broken_paths(page, known):
         for word in re.findall(r"[^\s`'\"<>()=,;]+", code):
             path = word.removeprefix("./").rstrip("/")
             is_path = path.endswith(SOURCE_SUFFIXES) or ("/" in path and path.split("/")[0] in FOLDERS)
-            if not is_path or re.search(r"[*$]|^/|[A-Z]{3,}(?<!README)(?![A-Z])", path):
+            if not is_path or re.search(r"[*$]|^/|^example\.|[A-Z]{3,}(?<!README)(?![A-Z])", path):
                 continue
             if not (page.parent / path).exists() and not any(f"/{name}".endswith(f"/{path}") for name in known):
                 yield word
