@@ -22,7 +22,8 @@ set(common_headers
 
 # GCC accepts a precompiled header only with the -fPIC setting and the macros that it was compiled with.
 function(use_precompiled_header_flags target)
-  target_compile_options(${target} PRIVATE ${decree_relocatable} -pthread)
+  # On Debian 13, gRPC passes on a macro from RE2's pkg-config file.
+  target_compile_options(${target} PRIVATE ${decree_relocatable} -pthread ${RE2_CFLAGS_OTHER})
   target_compile_definitions(${target} PRIVATE GFLAGS_IS_A_DLL=0)
   foreach(library glog::glog gRPC::grpc++ protobuf::libprotobuf)
     get_target_property(macros ${library} INTERFACE_COMPILE_DEFINITIONS)

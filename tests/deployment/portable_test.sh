@@ -17,7 +17,7 @@ try_programs() {  # PREFIX
   for program in decree decreed decree-bench; do
     expect 0 inside ldd "$1/bin/$program"
     # Debian 13's OpenSSL needs libzstd.
-    ! grep -F '=>' "$work/out" | grep -vE '/lib/decree/|lib(c|m|gcc_s|stdc\+\+|ssl|crypto|zstd)\.so' ||
+    ! grep -F '=>' "$work/out" | grep -vE '/lib/decree/|lib(c|m|pthread|gcc_s|stdc\+\+|ssl|crypto|zstd)\.so' ||
       fail "$program takes these libraries from the system"
   done
   grep -q Apache "$root$1/share/doc/decree/third-party/libgrpc-dev.txt" || fail "gRPC's licence is missing"

@@ -8,7 +8,8 @@
 
 namespace decree::paxos {
 
-Ticket Outbox::Persist(Record record) {
+// If this is inlined, GCC 14 wrongly warns that the variant's other alternatives are uninitialized.
+[[gnu::noinline]] Ticket Outbox::Persist(Record record) {
   gathering_.push_back(std::move(record));
   return handed_out_.Next();
 }

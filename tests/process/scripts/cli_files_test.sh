@@ -108,7 +108,7 @@ wait "$importing" || code=$?
 [ "$code" -eq 130 ] || { cat "$work"/import.*; fail "an interrupted import ended with $code"; }
 cp "$work/import.out" "$work/out" && cp "$work/import.err" "$work/err"
 imported=$(sed 's/.*(imported \([0-9]*\) key.*/\1/' "$work/err")
-says "interrupted" && says "the same command with --from-line $((imported + 1)) goes on)"
+says "interrupted" && says "the same command with --from-line $((imported + 1)) continues)"
 
 expect 0 decree import /dev/null && says "the input has no keys"
 expect 0 decree compact
