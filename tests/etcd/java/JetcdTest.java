@@ -23,7 +23,8 @@ public class JetcdTest {
     try (Client client = builder.build()) {
       var key = ByteSequence.from("key".getBytes());
       var events = new LinkedBlockingQueue<WatchEvent>();
-      client.getWatchClient().watch(key, WatchOption.builder().withRevision(1).build(), r -> events.addAll(r.getEvents()));
+      long next = client.getKVClient().get(key).get().getHeader().getRevision() + 1;
+      client.getWatchClient().watch(key, WatchOption.builder().withRevision(next).build(), r -> events.addAll(r.getEvents()));
       long lease = client.getLeaseClient().grant(600).get().getID();
       expect(600L, client.getLeaseClient().keepAliveOnce(lease).get().getTTL());
       var absent = new Cmp(key, Cmp.Op.EQUAL, CmpTarget.version(0));
