@@ -196,7 +196,7 @@ TEST_F(IdentityTest, AnOldCopyThatOutvotesTheOthers) {
   put(1);
   cluster_.Start(1);
   EXPECT_EQ(cluster_.Wait(2), kNoMember);
-  EXPECT_THAT(cluster_.Log(2), HasSubstr("n1 remembers"));
+  EXPECT_THAT(cluster_.Log(2), HasSubstr("n1 has seen"));
   const auto client = cluster_.NewClient(Milliseconds(300));
   // Whichever of them finds it out first: by a value, or by what their states have come to.
   for (const uint32_t node : {1, 3}) {

@@ -37,7 +37,7 @@ mv "$work/identity" "$work/cluster/n2/log/identity"
 # One that finds no quorum is there, and does not serve.
 expect 0 cluster stop 1
 expect 0 cluster stop 3
-expect 1 cluster start 2 && says "does not serve within ten seconds" && says "no connection to n1"
+expect 1 cluster start 2 && says "does not serve within ten seconds" && says "no response from n1"
 expect 0 cluster up
 
 # Restarted one by one under load, with new options; not one request fails.

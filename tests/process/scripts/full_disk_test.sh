@@ -47,7 +47,7 @@ done
 [ "$i" -lt 1000 ] || fail "the disks are never full"
 [ "${#acknowledged[@]}" -gt 20 ] || fail "only ${#acknowledged[@]} writes before the disks were full: $(cat "$work/err")"
 says "the disk or the --store-quota of n[123] lacks [0-9]* MiB of free space at .*nodes/n[123]"
-says "n[123] leads, and refuses all writes"
+says "^cluster: read-only"
 for n in 1 2 3; do
   expect 0 decree --endpoints "127.0.0.1:$((port + n - 1))" get --read stale key0 && says "^0xxx"
 done
