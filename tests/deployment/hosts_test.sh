@@ -148,7 +148,7 @@ on 3 systemctl stop decreed
 on 3 rm -r /var/lib/decree
 expect 1 hosts up && says "replace HOST"
 expect 0 hosts replace "$(address 3)" && says "in place of n3"
-expect 0 hosts backup "$work/prod.backup" && says "sound"
+expect 0 hosts backup "$work/prod.backup" && says "valid"
 
 section "five new hosts, from the backup"
 expect 0 hosts down
