@@ -228,7 +228,10 @@ class Failover(ClientTest):
     faults = (signal.SIGKILL, signal.SIGKILL)
 
     def test_increments_and_their_watch_are_exact(self):
+        # With slow syncs, nearly every fault hits writes that the followers have received, but not acknowledged.
+        self.has_slow_disks = True
         self.start_cluster()
+        self.delay_syncs(0.04, *self.nodes)
         db = self.connect()
         watch = db.watch("n")
         counts, is_done = [], threading.Event()
